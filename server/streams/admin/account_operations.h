@@ -5,12 +5,14 @@
 #ifndef TRIREME_SERVER_STREAMS_ADMIN_ACCOUNT_OPERATIONS_H_
 #define TRIREME_SERVER_STREAMS_ADMIN_ACCOUNT_OPERATIONS_H_
 
-#include "absl/time/time.h"
+#include "absl/status/statusor.h"
 #include "replication/replicas.h"
 #include "server/base/api/api.h"
 #include "server/base/api/call_meter.h"
+#include "server/base/api/request_context.h"
 #include "server/base/api/router.h"
 #include "server/base/api/settings_api.h"
+#include "server/base/api/task.h"
 #include "storage/base/clock.h"
 #include "storage/catalog/account_settings.h"
 
@@ -18,27 +20,23 @@ namespace trireme {
 
 class AccountOperations {
  public:
-  // All pointers must outlive this.
-  AccountOperations(Router* router, Replicas* replicas, Clock* clock,
-                    const CallMeter* meter)
-      : router_(router), replicas_(replicas), clock_(clock), meter_(meter) {}
+  // All pointers must outlive it.
+  struct Parts {
+    Router* router = nullptr;
+    Replicas* replicas = nullptr;
+    Clock* clock = nullptr;
+    const CallMeter* meter = nullptr;
+  };
 
-  void Describe(absl::Duration timeout, Done<AccountSettings> done);
-  // `done` gets them as they are after it.
-  void Update(const UpdateAccountRequest& request, absl::Duration timeout,
-              Done<AccountSettings> done);
+  explicit AccountOperations(const Parts& parts) : parts_(parts) {}
+
+  Task<absl::StatusOr<AccountSettings>> Describe(RequestContext context);
+  // Returns the settings after the update.
+  Task<absl::StatusOr<AccountSettings>> Update(UpdateAccountRequest request,
+                                               RequestContext context);
 
  private:
-  // These follow the checks of the public method of the same name.
-  void DescribeNow(absl::Duration timeout, Done<AccountSettings> done);
-  void UpdateNow(const UpdateAccountRequest& request, absl::Duration timeout,
-                 Done<AccountSettings> done);
-
-  // Set at construction.
-  Router* const router_;
-  Replicas* const replicas_;
-  Clock* const clock_;
-  const CallMeter* const meter_;
+  const Parts parts_;  // Set at construction.
 };
 
 }  // namespace trireme

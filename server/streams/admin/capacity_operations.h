@@ -11,15 +11,16 @@
 #include <cstdint>
 #include <optional>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "replication/replicas.h"
 #include "server/base/api/api.h"
 #include "server/base/api/call_meter.h"
 #include "server/base/api/rate_limits.h"
+#include "server/base/api/request_context.h"
 #include "server/base/api/router.h"
 #include "server/base/api/settings_api.h"
+#include "server/base/api/task.h"
 #include "server/streams/admin/outlet_check.h"
 #include "server/streams/admin/stream_changes.h"
 #include "storage/base/clock.h"
@@ -37,47 +38,32 @@ absl::Status CheckMode(const Stream& stream, StreamMode mode,
 
 class CapacityOperations {
  public:
-  using StatusDone = absl::AnyInvocable<void(absl::Status)>;
+  // All pointers must outlive it.
+  struct Parts {
+    Router* router = nullptr;
+    StreamChanges* changes = nullptr;
+    const RateLimits* rates = nullptr;
+    Clock* clock = nullptr;
+    const CallMeter* meter = nullptr;
+    const OutletCheck* outlets = nullptr;
+  };
 
-  // All pointers must outlive this.
-  CapacityOperations(Router* router, StreamChanges* changes,
-                     const RateLimits* rates, Clock* clock,
-                     const CallMeter* meter, const OutletCheck* outlets)
-      : router_(router),
-        rates_(rates),
-        clock_(clock),
-        changes_(changes),
-        meter_(meter),
-        outlets_(outlets) {}
+  explicit CapacityOperations(const Parts& parts) : parts_(parts) {}
 
-  void UpdateStreamMode(const UpdateStreamModeRequest& request,
-                        absl::Duration timeout, StatusDone done);
-  void UpdateWarmThroughput(const UpdateWarmThroughputRequest& request,
-                            absl::Duration timeout,
-                            Done<UpdateWarmThroughputResponse> done);
-  void UpdateRecordDistribution(const UpdateRecordDistributionRequest& request,
-                                absl::Duration timeout, StatusDone done);
+  Task<absl::Status> UpdateStreamMode(UpdateStreamModeRequest request,
+                                      RequestContext context);
+  Task<absl::StatusOr<UpdateWarmThroughputResponse>> UpdateWarmThroughput(
+      UpdateWarmThroughputRequest request, RequestContext context);
+  Task<absl::Status> UpdateRecordDistribution(
+      UpdateRecordDistributionRequest request, RequestContext context);
 
  private:
-  // These follow the checks of the public method of the same name.
-  void UpdateStreamModeNow(const UpdateStreamModeRequest& request,
-                           absl::Duration timeout, StatusDone done);
-  void UpdateWarmThroughputNow(const UpdateWarmThroughputRequest& request,
-                               absl::Duration timeout,
-                               Done<UpdateWarmThroughputResponse> done);
-
   absl::StatusOr<v1::Command> PlanMode(const Stream& stream, StreamMode mode,
                                        std::optional<int32_t> warm) const;
   absl::StatusOr<v1::Command> PlanWarm(const Stream& stream,
                                        int32_t warm) const;
 
-  // Set at construction.
-  Router* const router_;
-  const RateLimits* const rates_;
-  Clock* const clock_;
-  StreamChanges* const changes_;
-  const CallMeter* const meter_;
-  const OutletCheck* const outlets_;
+  const Parts parts_;  // Set at construction.
 };
 
 }  // namespace trireme

@@ -6,30 +6,32 @@
 #ifndef TRIREME_SERVER_STREAMS_ADMIN_DIRECT_PUT_STREAMS_H_
 #define TRIREME_SERVER_STREAMS_ADMIN_DIRECT_PUT_STREAMS_H_
 
-#include <utility>
-
 #include "absl/status/statusor.h"
 #include "server/base/api/channel_api.h"
+#include "server/base/api/request_context.h"
 #include "server/base/api/router.h"
 #include "server/base/limits/limits_profile.h"
 #include "server/streams/admin/settings_operations.h"
 #include "server/streams/admin/stream_operations.h"
 #include "server/streams/tables/outlet_table.h"
+#include "storage/base/clock.h"
 
 namespace trireme {
 
 class DirectPutStreams {
  public:
   // All pointers must outlive it.
-  DirectPutStreams(Router* router, StreamOperations* streams,
-                   SettingsOperations* settings, const QueueTable* queues,
-                   const ChannelTable* channels, LimitsOptions limits)
-      : router_(router),
-        streams_(streams),
-        settings_(settings),
-        queues_(queues),
-        channels_(channels),
-        limits_(std::move(limits)) {}
+  struct Parts {
+    Router* router = nullptr;
+    StreamOperations* streams = nullptr;
+    SettingsOperations* settings = nullptr;
+    const QueueTable* queues = nullptr;
+    const ChannelTable* channels = nullptr;
+    Clock* clock = nullptr;
+    LimitsOptions limits;
+  };
+
+  explicit DirectPutStreams(const Parts& parts) : parts_(parts) {}
 
   // Returns no ID until the stream is ready for puts.
   absl::StatusOr<StreamId> Create(const Channel& channel) const;
@@ -37,17 +39,12 @@ class DirectPutStreams {
   absl::StatusOr<bool> Delete(const Channel& channel) const;
 
  private:
-  absl::Status Refresh() const;
+  // Each step has the whole timeout.
+  RequestContext NewContext() const;
   absl::Status CheckHasNoOtherReader(const Stream& stream,
                                      const Channel& channel) const;
 
-  // Set at construction.
-  Router* const router_;
-  StreamOperations* const streams_;
-  SettingsOperations* const settings_;
-  const QueueTable* const queues_;
-  const ChannelTable* const channels_;
-  const LimitsOptions limits_;
+  const Parts parts_;  // Set at construction.
 };
 
 }  // namespace trireme

@@ -4,13 +4,10 @@
 #ifndef TRIREME_SERVER_STREAMS_ADMIN_OUTLET_CHECK_H_
 #define TRIREME_SERVER_STREAMS_ADMIN_OUTLET_CHECK_H_
 
-#include <utility>
-
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
-#include "absl/time/time.h"
+#include "server/base/api/request_context.h"
 #include "server/base/api/router.h"
+#include "server/base/api/task.h"
 #include "server/streams/tables/outlet_operations.h"
 
 namespace trireme {
@@ -23,16 +20,13 @@ class OutletCheck {
       : router_(router), queues_(queues), channels_(channels) {}
 
   // ResourceInUse while a queue or a channel reads the stream.
-  void CheckIsUnread(const StreamAddress& stream, absl::Duration timeout,
-                     absl::AnyInvocable<void(absl::Status)> done) const {
-    const auto ref = ResolveStream(stream, router_->account());
-    if (!ref.ok()) return done(ref.status());
-    router_->FindFresh(*ref, timeout,
-                       [this, done = std::move(done)](
-                           const absl::StatusOr<StreamPtr>& found) mutable {
-                         if (!found.ok()) return done(found.status());
-                         done(CheckIsNotRead(**found, *queues_, *channels_));
-                       });
+  Task<absl::Status> CheckIsUnread(StreamAddress address,
+                                   RequestContext context) const {
+    CO_ASSIGN_OR_RETURN(const StreamRef ref,
+                        ResolveStream(address, router_->account()));
+    CO_ASSIGN_OR_RETURN(const StreamPtr stream,
+                        co_await router_->FindFresh(ref, context));
+    co_return CheckIsNotRead(*stream, *queues_, *channels_);
   }
 
  private:

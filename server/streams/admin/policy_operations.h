@@ -8,34 +8,29 @@
 
 #include <string>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
-#include "absl/time/time.h"
-#include "replication/replicas.h"
+#include "absl/status/statusor.h"
 #include "server/base/api/api.h"
+#include "server/base/api/request_context.h"
 #include "server/base/api/router.h"
 #include "server/base/api/settings_api.h"
+#include "server/base/api/task.h"
 #include "server/streams/admin/stream_changes.h"
-#include "storage/base/clock.h"
 
 namespace trireme {
 
 // For streams; consumers' policies are ConsumerOperations'.
 class PolicyOperations {
  public:
-  using StatusDone = absl::AnyInvocable<void(absl::Status)>;
-
   // All pointers must outlive this.
   PolicyOperations(Router* router, StreamChanges* changes)
       : router_(router), changes_(changes) {}
 
-  void Put(const PutPolicyRequest& request, absl::Duration timeout,
-           StatusDone done);
+  Task<absl::Status> Put(PutPolicyRequest request, RequestContext context);
   // "{}" for a resource that has none.
-  void Get(const StreamAddress& resource, absl::Duration timeout,
-           Done<std::string> done);
-  void Delete(const StreamAddress& resource, absl::Duration timeout,
-              StatusDone done);
+  Task<absl::StatusOr<std::string>> Get(StreamAddress resource,
+                                        RequestContext context);
+  Task<absl::Status> Delete(StreamAddress resource, RequestContext context);
 
  private:
   // Set at construction.

@@ -9,47 +9,38 @@
 
 #include <cstdint>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
-#include "replication/replicas.h"
 #include "server/base/api/api.h"
 #include "server/base/api/call_meter.h"
 #include "server/base/api/rate_limits.h"
+#include "server/base/api/request_context.h"
 #include "server/base/api/router.h"
+#include "server/base/api/task.h"
 #include "server/streams/admin/stream_changes.h"
-#include "storage/base/clock.h"
 
 namespace trireme {
 
 class ReshardOperations {
  public:
-  using StatusDone = absl::AnyInvocable<void(absl::Status)>;
+  // All pointers must outlive it.
+  struct Parts {
+    Router* router = nullptr;
+    StreamChanges* changes = nullptr;
+    const RateLimits* rates = nullptr;
+    const CallMeter* meter = nullptr;
+  };
 
-  // All pointers must outlive this.
-  ReshardOperations(Router* router, StreamChanges* changes,
-                    const RateLimits* rates, const CallMeter* meter)
-      : router_(router), rates_(rates), changes_(changes), meter_(meter) {}
+  explicit ReshardOperations(const Parts& parts) : parts_(parts) {}
 
-  void SplitShard(const SplitShardRequest& request, absl::Duration timeout,
-                  StatusDone done);
-  void MergeShards(const MergeShardsRequest& request, absl::Duration timeout,
-                   StatusDone done);
-  void UpdateShardCount(const UpdateShardCountRequest& request,
-                        absl::Duration timeout,
-                        Done<UpdateShardCountResponse> done);
+  Task<absl::Status> SplitShard(SplitShardRequest request,
+                                RequestContext context);
+  Task<absl::Status> MergeShards(MergeShardsRequest request,
+                                 RequestContext context);
+  Task<absl::StatusOr<UpdateShardCountResponse>> UpdateShardCount(
+      UpdateShardCountRequest request, RequestContext context);
 
  private:
-  // These follow the checks of the public method of the same name.
-  void SplitShardNow(const SplitShardRequest& request, absl::Duration timeout,
-                     StatusDone done);
-  void MergeShardsNow(const MergeShardsRequest& request, absl::Duration timeout,
-                      StatusDone done);
-  void UpdateShardCountNow(const UpdateShardCountRequest& request,
-                           absl::Duration timeout,
-                           Done<UpdateShardCountResponse> done);
-
   absl::StatusOr<v1::Command> PlanSplitOf(const Stream& stream,
                                           absl::string_view shard_id,
                                           absl::string_view new_start) const;
@@ -59,11 +50,7 @@ class ReshardOperations {
   absl::StatusOr<v1::Command> PlanCountOf(const Stream& stream,
                                           uint32_t target) const;
 
-  // Set at construction.
-  Router* const router_;
-  const RateLimits* const rates_;
-  StreamChanges* const changes_;
-  const CallMeter* const meter_;
+  const Parts parts_;  // Set at construction.
 };
 
 }  // namespace trireme

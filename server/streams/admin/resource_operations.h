@@ -7,11 +7,12 @@
 
 #include <string>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
-#include "absl/time/time.h"
+#include "absl/status/statusor.h"
 #include "server/base/api/api.h"
+#include "server/base/api/request_context.h"
 #include "server/base/api/settings_api.h"
+#include "server/base/api/task.h"
 
 namespace trireme {
 
@@ -31,24 +32,22 @@ struct ResourceOperationsParts {
 
 class ResourceOperations {
  public:
-  using StatusDone = absl::AnyInvocable<void(absl::Status)>;
-
   explicit ResourceOperations(const ResourceOperationsParts& parts)
       : parts_(parts) {}
 
-  void AddTags(const AddTagsRequest& request, absl::Duration timeout,
-               StatusDone done) const;
-  void RemoveTags(const RemoveTagsRequest& request, absl::Duration timeout,
-                  StatusDone done) const;
-  void ListTags(const ListTagsRequest& request, absl::Duration timeout,
-                Done<ListTagsResponse> done) const;
-  void PutPolicy(const PutPolicyRequest& request, absl::Duration timeout,
-                 StatusDone done) const;
+  Task<absl::Status> AddTags(AddTagsRequest request,
+                             RequestContext context) const;
+  Task<absl::Status> RemoveTags(RemoveTagsRequest request,
+                                RequestContext context) const;
+  Task<absl::StatusOr<ListTagsResponse>> ListTags(ListTagsRequest request,
+                                                  RequestContext context) const;
+  Task<absl::Status> PutPolicy(PutPolicyRequest request,
+                               RequestContext context) const;
   // "{}" for a resource that has none.
-  void GetPolicy(const StreamAddress& resource, absl::Duration timeout,
-                 Done<std::string> done) const;
-  void DeletePolicy(const StreamAddress& resource, absl::Duration timeout,
-                    StatusDone done) const;
+  Task<absl::StatusOr<std::string>> GetPolicy(StreamAddress resource,
+                                              RequestContext context) const;
+  Task<absl::Status> DeletePolicy(StreamAddress resource,
+                                  RequestContext context) const;
 
  private:
   // Null unless the resource is a queue or a channel.

@@ -6,14 +6,16 @@
 #ifndef TRIREME_SERVER_STREAMS_ADMIN_RETENTION_OPERATIONS_H_
 #define TRIREME_SERVER_STREAMS_ADMIN_RETENTION_OPERATIONS_H_
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "replication/replicas.h"
 #include "server/base/api/api.h"
 #include "server/base/api/call_meter.h"
 #include "server/base/api/feature_gate.h"
+#include "server/base/api/request_context.h"
 #include "server/base/api/router.h"
+#include "server/base/api/task.h"
 #include "server/streams/admin/stream_changes.h"
 #include "storage/base/clock.h"
 
@@ -24,60 +26,45 @@ absl::Status CheckRetentionHours(int32_t hours);
 
 class RetentionOperations {
  public:
-  using StatusDone = absl::AnyInvocable<void(absl::Status)>;
+  // All pointers must outlive it.
+  struct Parts {
+    Router* router = nullptr;
+    StreamChanges* changes = nullptr;
+    Replicas* replicas = nullptr;
+    const FeatureGate* gate = nullptr;
+    const CallMeter* meter = nullptr;
+    Clock* clock = nullptr;
+  };
 
-  // All pointers must outlive this.
-  RetentionOperations(Router* router, StreamChanges* changes,
-                      Replicas* replicas, const FeatureGate* gate,
-                      const CallMeter* meter, Clock* clock)
-      : router_(router),
-        changes_(changes),
-        replicas_(replicas),
-        gate_(gate),
-        meter_(meter),
-        clock_(clock) {}
+  explicit RetentionOperations(const Parts& parts) : parts_(parts) {}
 
-  void Increase(const RetentionPeriodRequest& request, absl::Duration timeout,
-                StatusDone done);
-  void Decrease(const RetentionPeriodRequest& request, absl::Duration timeout,
-                StatusDone done);
-  void Update(const UpdateRetentionRequest& request, absl::Duration timeout,
-              StatusDone done);
+  Task<absl::Status> Increase(RetentionPeriodRequest request,
+                              RequestContext context);
+  Task<absl::Status> Decrease(RetentionPeriodRequest request,
+                              RequestContext context);
+  Task<absl::Status> Update(UpdateRetentionRequest request,
+                            RequestContext context);
   // Responds with the time before which it has trimmed.
-  void Trim(const TrimStreamRequest& request, absl::Duration timeout,
-            Done<absl::Time> done);
+  Task<absl::StatusOr<absl::Time>> Trim(TrimStreamRequest request,
+                                        RequestContext context);
 
  private:
-  // These follow the checks of the public method of the same name.
-  void IncreaseNow(const RetentionPeriodRequest& request,
-                   absl::Duration timeout, StatusDone done);
-  void DecreaseNow(const RetentionPeriodRequest& request,
-                   absl::Duration timeout, StatusDone done);
-
   // OK, or why the other operation is the one to use.
   using CheckDirection = absl::Status (*)(const Stream& stream,
                                           absl::Duration period);
-  void Change(const RetentionPeriodRequest& request, absl::Duration timeout,
-              CheckDirection check_direction, StatusDone done);
+  Task<absl::Status> Change(RetentionPeriodRequest request,
+                            CheckDirection check_direction,
+                            RequestContext context);
 
   // Responds with `time`, or with an earlier one, such that no record will be
   // given an arrival time before it from now on.
-  void FenceGroups(absl::Time time, absl::Duration timeout,
-                   Done<absl::Time> done);
-  void CommitTrim(const StreamPtr& stream, absl::Time before,
-                  uint64_t size_limit_bytes, absl::Duration deadline,
-                  Done<absl::Time> done);
+  Task<absl::StatusOr<absl::Time>> FenceGroups(absl::Time time,
+                                               RequestContext context);
   // Copies the stream's trim to its logs. A read passes a barrier only in the
   // shard's group, so its node's catalog may be any age.
-  void TrimLogs(const Stream& stream, absl::Duration timeout, StatusDone done);
+  Task<absl::Status> TrimLogs(const Stream& stream, RequestContext context);
 
-  // Set at construction.
-  Router* const router_;
-  StreamChanges* const changes_;
-  Replicas* const replicas_;
-  const FeatureGate* const gate_;
-  const CallMeter* const meter_;
-  Clock* const clock_;
+  const Parts parts_;  // Set at construction.
 };
 
 }  // namespace trireme

@@ -11,83 +11,57 @@
 #include <cstdint>
 #include <optional>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
-#include "absl/time/time.h"
-#include "replication/replicas.h"
+#include "absl/status/statusor.h"
 #include "server/base/api/api.h"
 #include "server/base/api/call_meter.h"
 #include "server/base/api/rate_limits.h"
+#include "server/base/api/request_context.h"
 #include "server/base/api/router.h"
 #include "server/base/api/settings_api.h"
+#include "server/base/api/task.h"
 #include "server/streams/admin/stream_changes.h"
 #include "server/streams/tables/data_key_operations.h"
-#include "storage/base/clock.h"
 
 namespace trireme {
 
 class SettingsOperations {
  public:
-  using StatusDone = absl::AnyInvocable<void(absl::Status)>;
+  // All pointers must outlive it.
+  struct Parts {
+    Router* router = nullptr;
+    StreamChanges* changes = nullptr;
+    const RateLimits* rates = nullptr;
+    DataKeyOperations* keys = nullptr;
+    const CallMeter* meter = nullptr;
+    bool encrypts_new_streams = false;  // See BrokerOptions.
+  };
 
-  // All pointers must outlive this.
-  SettingsOperations(Router* router, StreamChanges* changes,
-                     const RateLimits* rates, DataKeyOperations* keys,
-                     Clock* clock, const CallMeter* meter,
-                     bool encrypts_new_streams)
-      : router_(router),
-        rates_(rates),
-        keys_(keys),
-        clock_(clock),
-        changes_(changes),
-        meter_(meter),
-        encrypts_new_streams_(encrypts_new_streams) {}
+  explicit SettingsOperations(const Parts& parts) : parts_(parts) {}
 
-  void UpdateMaxRecordSize(const UpdateMaxRecordSizeRequest& request,
-                           absl::Duration timeout, StatusDone done);
-  void DescribeLimits(absl::Duration timeout,
-                      Done<DescribeLimitsResponse> done);
-  void AddTags(const AddTagsRequest& request, absl::Duration timeout,
-               StatusDone done);
-  void RemoveTags(const RemoveTagsRequest& request, absl::Duration timeout,
-                  StatusDone done);
-  void ListTags(const ListTagsRequest& request, absl::Duration timeout,
-                Done<ListTagsResponse> done);
-  void ChangeEnhancedMonitoring(const MonitoringRequest& request,
-                                absl::Duration timeout,
-                                Done<MonitoringResponse> done);
-  void StartStreamEncryption(const EncryptionRequest& request,
-                             absl::Duration timeout, StatusDone done);
-  void StopStreamEncryption(const EncryptionRequest& request,
-                            absl::Duration timeout, StatusDone done);
+  Task<absl::Status> UpdateMaxRecordSize(UpdateMaxRecordSizeRequest request,
+                                         RequestContext context);
+  Task<absl::StatusOr<DescribeLimitsResponse>> DescribeLimits(
+      RequestContext context);
+  Task<absl::Status> AddTags(AddTagsRequest request, RequestContext context);
+  Task<absl::Status> RemoveTags(RemoveTagsRequest request,
+                                RequestContext context);
+  Task<absl::StatusOr<ListTagsResponse>> ListTags(ListTagsRequest request,
+                                                  RequestContext context);
+  Task<absl::StatusOr<MonitoringResponse>> ChangeEnhancedMonitoring(
+      MonitoringRequest request, RequestContext context);
+  Task<absl::Status> StartStreamEncryption(EncryptionRequest request,
+                                           RequestContext context);
+  Task<absl::Status> StopStreamEncryption(EncryptionRequest request,
+                                          RequestContext context);
 
  private:
-  // These follow the checks of the public method of the same name.
-  void DescribeLimitsNow(absl::Duration timeout,
-                         Done<DescribeLimitsResponse> done);
-  void AddTagsNow(const AddTagsRequest& request, absl::Duration timeout,
-                  StatusDone done);
-  void RemoveTagsNow(const RemoveTagsRequest& request, absl::Duration timeout,
-                     StatusDone done);
-  void ListTagsNow(const ListTagsRequest& request, absl::Duration timeout,
-                   Done<ListTagsResponse> done);
-  void ChangeEnhancedMonitoringNow(const MonitoringRequest& request,
-                                   absl::Duration timeout,
-                                   Done<MonitoringResponse> done);
-
   // Empty: none.
-  void SetKey(const StreamAddress& stream, absl::string_view key_id,
-              std::optional<bool> compresses, absl::Duration timeout,
-              StatusDone done);
+  Task<absl::Status> SetKey(StreamAddress stream, absl::string_view key_id,
+                            std::optional<bool> compresses,
+                            RequestContext context);
 
-  // Set at construction.
-  Router* const router_;
-  const RateLimits* const rates_;
-  DataKeyOperations* const keys_;
-  Clock* const clock_;
-  StreamChanges* const changes_;
-  const CallMeter* const meter_;
-  const bool encrypts_new_streams_;  // See BrokerOptions.
+  const Parts parts_;  // Set at construction.
 };
 
 }  // namespace trireme

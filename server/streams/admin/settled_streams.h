@@ -6,11 +6,12 @@
 #ifndef TRIREME_SERVER_STREAMS_ADMIN_SETTLED_STREAMS_H_
 #define TRIREME_SERVER_STREAMS_ADMIN_SETTLED_STREAMS_H_
 
-#include <memory>
-
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "server/base/api/request_context.h"
 #include "server/base/api/resource_names.h"
 #include "server/base/api/router.h"
+#include "server/base/api/task.h"
 #include "server/base/api/timers.h"
 #include "storage/base/clock.h"
 
@@ -18,25 +19,21 @@ namespace trireme {
 
 class SettledStreams {
  public:
-  // All pointers must outlive this. `patience`: how long an answer is held back
-  // at most.
-  SettledStreams(Router* router, Timers* timers, Clock* clock,
-                 absl::Duration patience)
-      : router_(router), timers_(timers), clock_(clock), patience_(patience) {}
+  // All pointers must outlive it.
+  struct Parts {
+    Router* router = nullptr;
+    Timers* timers = nullptr;
+    Clock* clock = nullptr;
+    absl::Duration patience;  // How long a response is held back at most.
+  };
+
+  explicit SettledStreams(const Parts& parts) : parts_(parts) {}
 
   // As Router::FindFresh.
-  void Find(const StreamRef& ref, absl::Duration timeout, FoundStream found);
+  Task<absl::StatusOr<StreamPtr>> Find(StreamRef ref, RequestContext context);
 
  private:
-  struct Search;
-
-  void Look(std::shared_ptr<Search> search);
-
-  // Set at construction.
-  Router* const router_;
-  Timers* const timers_;
-  Clock* const clock_;
-  const absl::Duration patience_;
+  const Parts parts_;  // Set at construction.
 };
 
 }  // namespace trireme

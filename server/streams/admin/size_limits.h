@@ -14,9 +14,9 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_map.h"
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
+#include "server/base/api/task.h"
 #include "server/base/api/timers.h"
 #include "server/streams/admin/retention_operations.h"
 #include "server/streams/reading/stream_usage.h"
@@ -45,8 +45,8 @@ class SizeLimits {
   // Whether a stream with a limit takes a put. Nothing if it has to be
   // measured first. Errors: LimitExceeded, ProvisionedThroughputExceeded.
   std::optional<absl::Status> CheckPut(const Stream& stream) const;
-  // Calls `done` on the pool, once CheckPut has a result.
-  void MeasureFirst(StreamPtr stream, absl::AnyInvocable<void()> done);
+  // Continues on the pool, once CheckPut has a result.
+  Task<> MeasureFirst(StreamPtr stream);
   // Nothing if the last measurement has failed, or there was none.
   std::optional<uint64_t> SizeOf(StreamId stream) const;
 

@@ -7,17 +7,17 @@
 #ifndef TRIREME_SERVER_STREAMS_ADMIN_STREAM_CHANGES_H_
 #define TRIREME_SERVER_STREAMS_ADMIN_STREAM_CHANGES_H_
 
-#include <memory>
 #include <string>
 
-#include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
 #include "replication/replicas.h"
 #include "server/base/api/api.h"
+#include "server/base/api/request_context.h"
 #include "server/base/api/router.h"
+#include "server/base/api/task.h"
 #include "server/base/api/timers.h"
-#include "storage/base/clock.h"
 
 namespace trireme {
 
@@ -33,33 +33,25 @@ struct ChangedStream {
 class StreamChanges {
  public:
   // Makes the command for the stream, or says why it cannot be done to it.
+  // It is called for each attempt, so it must outlive the task.
   using Plan =
-      absl::AnyInvocable<absl::StatusOr<v1::Command>(const Stream& stream)>;
+      absl::FunctionRef<absl::StatusOr<v1::Command>(const Stream& stream)>;
 
   // All pointers must outlive this.
-  StreamChanges(Router* router, Replicas* replicas, Timers* timers,
-                Clock* clock)
-      : router_(router), replicas_(replicas), timers_(timers), clock_(clock) {}
+  StreamChanges(Router* router, Replicas* replicas, Timers* timers)
+      : router_(router), replicas_(replicas), timers_(timers) {}
 
-  void Change(const StreamAddress& address, absl::Duration timeout, Plan plan,
-              Done<ChangedStream> done);
+  Task<absl::StatusOr<ChangedStream>> Change(StreamAddress address, Plan plan,
+                                             RequestContext context);
   // For a caller that only wants to know whether it was done.
-  void Apply(const StreamAddress& address, absl::Duration timeout, Plan plan,
-             absl::AnyInvocable<void(absl::Status)> done);
+  Task<absl::Status> Apply(StreamAddress address, Plan plan,
+                           RequestContext context);
 
  private:
-  struct Call;
-  using CallPtr = std::shared_ptr<Call>;
-
-  void Try(const CallPtr& call);
-  void OnOutcome(const CallPtr& call, StreamPtr stream,
-                 ProposalOutcome outcome);
-
   // Set at construction.
   Router* const router_;
   Replicas* const replicas_;
   Timers* const timers_;
-  Clock* const clock_;
 };
 
 }  // namespace trireme

@@ -7,40 +7,43 @@
 #ifndef TRIREME_SERVER_STREAMS_ADMIN_USER_REMOVAL_H_
 #define TRIREME_SERVER_STREAMS_ADMIN_USER_REMOVAL_H_
 
-#include <memory>
+#include <optional>
+#include <string>
 
+#include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "absl/time/time.h"
 #include "replication/replicas.h"
+#include "server/base/api/request_context.h"
+#include "server/base/api/task.h"
 #include "server/streams/tables/access_operations.h"
 #include "server/streams/tables/table_operations.h"
 
 namespace trireme {
 
+namespace v1 {
+class Command;
+}
+
 class UserRemoval {
  public:
-  using StatusDone = TableOperations::StatusDone;
-
   // All must outlive it.
   UserRemoval(AccessOperations* access, TableOperations* tables,
               Replicas* replicas)
       : access_(access), tables_(tables), replicas_(replicas) {}
 
-  void Delete(absl::string_view name, absl::Duration timeout,
-              StatusDone done) const;
+  Task<absl::Status> Delete(absl::string_view name,
+                            RequestContext context) const;
 
  private:
-  struct Call;
-  using CallPtr = std::shared_ptr<Call>;
-
-  // Each step changes one policy, and the last one deletes the user.
-  void Continue(const CallPtr& call, const absl::Status& previous) const;
-  void Step(const CallPtr& call) const;
-  // These return whether they have found a policy to change.
-  bool RevokeInCatalog(const CallPtr& call) const;
+  // These find one policy that grants something to the user, and return the
+  // command that revokes it, or the ID of its queue or channel.
+  std::optional<v1::Command> PlanRevocation(absl::string_view name) const;
   template <typename Outlet>
-  bool RevokeInOutlets(const CallPtr& call) const;
-  absl::Duration TimeLeft(const Call& call) const;
+  std::optional<std::string> FindGranting(absl::string_view name) const;
+
+  template <typename Outlet>
+  Task<absl::Status> RevokeInOutlet(std::string id, absl::string_view name,
+                                    RequestContext context) const;
 
   // Set at construction.
   AccessOperations* const access_;
