@@ -7,16 +7,16 @@
 
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
-#include "absl/time/time.h"
+#include "absl/status/statusor.h"
 #include "replication/replicas.h"
-#include "server/base/api/api.h"
+#include "server/base/api/request_context.h"
 #include "server/base/api/router.h"
+#include "server/base/api/task.h"
 #include "server/base/api/timers.h"
 #include "server/base/limits/write_meter.h"
 #include "server/cluster/balance_plan.h"
@@ -45,44 +45,34 @@ struct BalancedGroups {
 class BalanceOperations {
  public:
   // All pointers must outlive it.
-  // `remote`: null where all groups are here.
-  BalanceOperations(Router* router, Replicas* replicas, const WriteMeter* meter,
-                    RemoteLogs* remote, Timers* timers, Clock* clock)
-      : router_(router),
-        replicas_(replicas),
-        meter_(meter),
-        remote_(remote),
-        timers_(timers),
-        clock_(clock) {}
+  struct Parts {
+    Router* router = nullptr;
+    Replicas* replicas = nullptr;
+    const WriteMeter* meter = nullptr;
+    RemoteLogs* remote = nullptr;  // Null where all groups are here.
+    Timers* timers = nullptr;
+    Clock* clock = nullptr;
+  };
+
+  explicit BalanceOperations(const Parts& parts) : parts_(parts) {}
 
   // Answers once all shards have moved, or, of a dry run, with what would be
   // done. Errors: those of MoveShards for placements.
-  void Balance(BalanceRequest request, absl::Duration timeout,
-               Done<BalancedGroups> done);
+  Task<absl::StatusOr<BalancedGroups>> Balance(BalanceRequest request,
+                                               RequestContext context);
 
  private:
-  struct Call;
-  using CallPtr = std::shared_ptr<Call>;
+  using Loads = absl::flat_hash_map<ShardKey, double>;  // As WriteMeter's.
 
-  // Of other cells, one after the other; then plans.
-  void GatherLoads(const CallPtr& call);
-  void Begin(const CallPtr& call);
-  absl::Status Plan(Call* call) const;
-  absl::Status PlanPlacements(
-      const std::vector<WantedPlacement>& placements,
-      const absl::flat_hash_map<ShardKey, double>& loads,
-      BalancePlan* plan) const;
-  // The moves of one stream after the other.
-  void MoveNext(const CallPtr& call);
-  void AwaitMoves(const CallPtr& call, StreamId stream);
+  // Asks the other cells one after the other.
+  Task<absl::StatusOr<Loads>> GatherLoads(RequestContext context) const;
+  absl::StatusOr<BalancedGroups> Plan(const BalanceRequest& request,
+                                      const Loads& loads) const;
+  absl::Status PlanPlacements(const std::vector<WantedPlacement>& placements,
+                              const Loads& loads, BalancePlan* plan) const;
+  Task<absl::Status> AwaitMoves(StreamId id, RequestContext context) const;
 
-  // Set at construction.
-  Router* const router_;
-  Replicas* const replicas_;
-  const WriteMeter* const meter_;
-  RemoteLogs* const remote_;
-  Timers* const timers_;
-  Clock* const clock_;
+  const Parts parts_;  // Set at construction.
 };
 
 }  // namespace trireme

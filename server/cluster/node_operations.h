@@ -14,9 +14,10 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "absl/time/time.h"
 #include "replication/replicas.h"
 #include "replication/transport.h"
+#include "server/base/api/request_context.h"
+#include "server/base/api/task.h"
 #include "server/cluster/cluster_status.h"
 #include "server/streams/tables/table_operations.h"
 #include "storage/base/ids.h"
@@ -40,52 +41,45 @@ std::map<NodeId, KeptNode> ReadKeptNodes(const ItemTableSet& tables,
 
 class NodeOperations {
  public:
-  using StatusDone = absl::AnyInvocable<void(absl::Status)>;
-
   // All pointers must outlive it.
-  NodeOperations(std::string cluster_id, const ClusterMembers* members,
-                 const ItemTableSet* kept, TableOperations* tables,
-                 const Replicas* replicas, const Transport* transport)
-      : cluster_id_(std::move(cluster_id)),
-        members_(members),
-        kept_(kept),
-        tables_(tables),
-        replicas_(replicas),
-        transport_(transport) {}
+  struct Parts {
+    std::string cluster_id;
+    const ClusterMembers* members = nullptr;
+    const ItemTableSet* kept = nullptr;
+    TableOperations* tables = nullptr;
+    const Replicas* replicas = nullptr;
+    const Transport* transport = nullptr;  // Null: there are no peers.
+  };
+
+  explicit NodeOperations(Parts parts) : parts_(std::move(parts)) {}
 
   std::map<NodeId, KeptNode> Kept() const {
-    return ReadKeptNodes(*kept_, cluster_id_);
+    return ReadKeptNodes(*parts_.kept, parts_.cluster_id);
   }
   // The node's machine is another one now, and is to lead as any other. Errors:
   // kResourceNotFound for no node, kResourceInUse for one that answers, and for
   // another node's address.
-  void Replace(NodeId node, absl::string_view peer_address,
-               absl::Duration timeout, StatusDone done);
+  Task<absl::Status> Replace(NodeId node, absl::string_view peer_address,
+                             RequestContext context);
   // Errors: kResourceNotFound.
-  void SetDrained(NodeId node, bool is_drained, absl::Duration timeout,
-                  StatusDone done);
+  Task<absl::Status> SetDrained(NodeId node, bool is_drained,
+                                RequestContext context);
 
   // Of this cluster, not of one that it was restored from.
   std::optional<RecordedBackup> LastBackup() const;
   // Errors: kValidation for a name that no run can have.
-  void RecordBackup(const std::string& run_name, absl::Duration timeout,
-                    StatusDone done);
+  Task<absl::Status> RecordBackup(std::string run_name, RequestContext context);
 
  private:
   absl::Status CheckKnown(NodeId node) const;
   absl::Status CheckGone(NodeId node) const;
   absl::Status CheckFree(absl::string_view peer_address, NodeId node) const;
   // Calls `change` after a read barrier.
-  void Change(NodeId node, std::function<absl::Status(v1::NodeRow*)> change,
-              absl::Duration timeout, StatusDone done);
+  Task<absl::Status> Change(NodeId node,
+                            std::function<absl::Status(v1::NodeRow*)> change,
+                            RequestContext context);
 
-  // Set at construction.
-  const std::string cluster_id_;
-  const ClusterMembers* const members_;
-  const ItemTableSet* const kept_;
-  TableOperations* const tables_;
-  const Replicas* const replicas_;
-  const Transport* const transport_;  // Null: there are no peers.
+  const Parts parts_;  // Set at construction.
 };
 
 }  // namespace trireme

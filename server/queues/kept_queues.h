@@ -16,6 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
 #include "replication/replicas.h"
+#include "server/base/api/task.h"
 #include "server/base/api/timers.h"
 #include "server/base/api/work_pool.h"
 #include "server/base/peers/node_call_receiver.h"
@@ -53,7 +54,7 @@ class KeptQueues : public NodeCallService {
   bool IsKeptHere(GroupId home) const;
   // Errors in the reply: kNoLeader when the queue is not kept here (yet),
   // kDiskFull when its journal cannot be written.
-  void Call(const v1::QueueCall& call, QueueKeeper::Replied done);
+  Task<v1::QueueReply> Call(v1::QueueCall call);
 
   // Those that are kept here, by id.
   std::map<std::string, QueueCounts> Counts() const;
@@ -66,7 +67,7 @@ class KeptQueues : public NodeCallService {
   std::vector<std::string> Unserved() const;
 
   // Call, for another node.
-  void Serve(v1::NodeCall call, Replied done) override;
+  Task<absl::StatusOr<v1::NodeReply>> Serve(v1::NodeCall call) override;
 
  private:
   // Why the last attempts to take a queue over have failed.
@@ -80,8 +81,8 @@ class KeptQueues : public NodeCallService {
   void LookAt(const Queue& queue);
   // Measures the backlogs that are due, on one thread of the far pool.
   void MeasureBacklogs();
-  void ReportBacklog(const std::string& id, std::shared_ptr<QueueKeeper> keeper,
-                     QueueKeeper::Replied done);
+  Task<v1::QueueReply> ReportBacklog(const std::string& id,
+                                     std::shared_ptr<QueueKeeper> keeper);
   bool IsDueForTakeover(const std::string& id) const;
   void NoteTakeover(const Queue& queue, const absl::Status& outcome);
   // What callers get while the queue has no keeper here.

@@ -6,18 +6,17 @@
 #ifndef TRIREME_SERVER_QUEUES_QUEUE_OPERATIONS_H_
 #define TRIREME_SERVER_QUEUES_QUEUE_OPERATIONS_H_
 
-#include <memory>
 #include <string>
 #include <vector>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "absl/time/time.h"
-#include "server/base/api/api.h"
 #include "server/base/api/queue_api.h"
+#include "server/base/api/request_context.h"
 #include "server/base/api/router.h"
 #include "server/base/api/signed_token.h"
+#include "server/base/api/task.h"
 #include "server/base/api/timers.h"
 #include "server/base/limits/limits_profile.h"
 #include "server/base/peers/node_calls.h"
@@ -50,33 +49,31 @@ class QueueOperations : public OutletOperations<Queue> {
       : OutletOperations(parts.queues, parts.router, parts.logs, parts.clock),
         parts_(parts) {}
 
-  void Create(const CreateQueueRequest& request, absl::Duration timeout,
-              Done<FoundQueue> done);
-  void Update(const UpdateQueueRequest& request, absl::Duration timeout,
-              Done<FoundQueue> done);
+  Task<absl::StatusOr<FoundQueue>> Create(CreateQueueRequest request,
+                                          RequestContext context);
+  Task<absl::StatusOr<FoundQueue>> Update(UpdateQueueRequest request,
+                                          RequestContext context);
 
   // Whose leader keeps the queue, as this node knows it.
   GroupId GroupOf(absl::string_view arn) const;
   // Empty when nothing came while it waited.
-  void Receive(const ReceiveRequest& request,
-               Done<std::vector<QueueRecord>> done);
+  Task<absl::StatusOr<std::vector<QueueRecord>>> Receive(
+      ReceiveRequest request);
   // They were received for somebody who had left: others get them at once.
   void GiveBack(absl::string_view arn, bool dead,
                 const std::vector<QueueRecord>& records);
   // What came of each entry, in order.
-  void Settle(const DeliveriesRequest& request, absl::Duration timeout,
-              Done<std::vector<absl::Status>> done);
+  Task<absl::StatusOr<std::vector<absl::Status>>> Settle(
+      DeliveriesRequest request, RequestContext context);
   // Asks the node that owns the queue. Errors: kNoLeader if there is none.
-  void MeasureBacklog(absl::string_view arn, absl::Duration timeout,
-                      Done<v1::MeasuredBacklog> done);
+  Task<absl::StatusOr<v1::MeasuredBacklog>> MeasureBacklog(
+      absl::string_view arn, RequestContext context);
 
  private:
-  // A call to a queue until its keeper has answered.
-  struct Call;
-
-  void Send(const std::shared_ptr<Call>& call);
-  // Sends the call again while the queue has no owner and time is left.
-  void OnReply(const std::shared_ptr<Call>& call, v1::QueueReply reply);
+  // Sends the call to the queue's owner, and again while there is none and time
+  // is left. A receive may return nothing after `wait`.
+  Task<v1::QueueReply> Send(v1::QueueCall call, absl::Duration wait,
+                            RequestContext context);
   std::string HandleOf(const std::string& queue, bool dead,
                        const v1::Delivery& delivery) const;
   absl::StatusOr<v1::Delivery> ReadHandle(const std::string& queue, bool dead,

@@ -7,9 +7,9 @@
 
 #include <string>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "replication/transport.h"
+#include "server/base/api/task.h"
 #include "trireme/internal/node_calls.pb.h"
 
 namespace trireme {
@@ -17,12 +17,9 @@ namespace trireme {
 // A feature's end of a call between nodes.
 class NodeCallService {
  public:
-  // Called once, on any thread.
-  using Replied = absl::AnyInvocable<void(absl::StatusOr<v1::NodeReply>)>;
-
   virtual ~NodeCallService() = default;
   // Thread-safe; never blocks.
-  virtual void Serve(v1::NodeCall call, Replied done) = 0;
+  virtual Task<absl::StatusOr<v1::NodeReply>> Serve(v1::NodeCall call) = 0;
 };
 
 class NodeCallReceiver : public QuestionReceiver {
@@ -34,6 +31,8 @@ class NodeCallReceiver : public QuestionReceiver {
   void Answer(std::string question, Done done) override;
 
  private:
+  Task<absl::StatusOr<std::string>> Dispatch(std::string question);
+
   // Set at construction.
   NodeCallService* const logs_;
   NodeCallService* const queues_;

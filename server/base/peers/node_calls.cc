@@ -1,6 +1,5 @@
 #include "server/base/peers/node_calls.h"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,67 +23,58 @@ bool IsWorthAskingAgain(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
 }
 
-}  // namespace
-
-struct NodeCalls::Attempt {
-  GroupId group;
-  std::string question;
-  absl::Duration deadline;  // Monotonic.
-  absl::Duration try_max = absl::InfiniteDuration();
-  int tries = 0;
-  Done done;
-};
-
-void NodeCalls::Send(const v1::NodeCall& call, absl::Duration timeout,
-                     Done done) const {
-  auto attempt = std::make_shared<Attempt>();
-  attempt->group = GroupId(call.group());
-  attempt->question = call.SerializeAsString();
-  attempt->deadline = clock_->MonotonicNow() + timeout;
-  if (call.has_read() && call.fresh() && replicas_->HasGroup(attempt->group))
-    attempt->try_max = kOwnCellReadMax;
-  attempt->done = std::move(done);
-  Try(attempt);
+absl::Status CellUnreachable(GroupId group, absl::string_view why) {
+  return MakeError(ErrorReason::kNoLeader,
+                   absl::StrCat("cannot reach replication group ",
+                                group.value(), " in another cell: ", why));
 }
 
-void NodeCalls::Try(const std::shared_ptr<Attempt>& attempt) const {
-  if (!replicas_->HasGroup(attempt->group) &&
-      replicas_->StalenessOf(attempt->group) > kCellDownAfter) {
-    return attempt->done(MakeError(
-        ErrorReason::kNoLeader,
-        absl::StrCat(
-            "cannot reach replication group ", attempt->group.value(),
-            " in another cell: that cell is unreachable or has no quorum")));
-  }
-  const absl::Duration left = attempt->deadline - clock_->MonotonicNow();
-  const NodeId node = WhoHas(attempt->group, attempt->tries++);
-  const auto answer = [this, attempt](absl::StatusOr<std::string> told) {
-    if (told.ok()) {
-      v1::NodeReply message;
-      if (message.ParseFromString(*told))
-        return attempt->done(std::move(message));
-      told =
-          absl::DataLossError("malformed response from a node in another cell");
-    }
-    const bool has_time =
-        attempt->deadline - clock_->MonotonicNow() > kAskAgain;
-    if (IsWorthAskingAgain(told.status()) && has_time) {
-      return timers_->After(kAskAgain, [this, attempt] { Try(attempt); });
-    }
-    // Nothing is written by what is asked here.
-    attempt->done(
-        IsWorthAskingAgain(told.status())
-            ? MakeError(
-                  ErrorReason::kNoLeader,
-                  absl::StrCat("cannot reach replication group ",
-                               attempt->group.value(),
-                               " in another cell: ", told.status().message()))
-            : told.status());
+}  // namespace
+
+Task<absl::StatusOr<std::string>> AskNode(Transport* transport, NodeId node,
+                                          std::string question,
+                                          RequestContext context) {
+  const auto begin = [&](Resume<absl::StatusOr<std::string>> resume) {
+    transport->Ask(node, std::move(question), context.TimeLeft(),
+                   std::move(resume));
   };
-  if (node == NodeId())
-    return answer(absl::UnavailableError("no node is known to host the group"));
-  transport_->Ask(node, attempt->question, std::min(left, attempt->try_max),
-                  answer);
+  co_return co_await Suspend<absl::StatusOr<std::string>>(begin);
+}
+
+Task<absl::StatusOr<v1::NodeReply>> NodeCalls::Send(
+    v1::NodeCall call, RequestContext context) const {
+  const GroupId group(call.group());
+  const std::string question = call.SerializeAsString();
+  const absl::Duration try_max =
+      call.has_read() && call.fresh() && replicas_->HasGroup(group)
+          ? kOwnCellReadMax
+          : absl::InfiniteDuration();
+  for (int tries = 0;; ++tries) {
+    if (!replicas_->HasGroup(group) &&
+        replicas_->StalenessOf(group) > kCellDownAfter) {
+      co_return CellUnreachable(group,
+                                "that cell is unreachable or has no quorum");
+    }
+    const NodeId node = WhoHas(group, tries);
+    absl::StatusOr<std::string> told;
+    if (node == NodeId()) {
+      told = absl::UnavailableError("no node is known to host the group");
+    } else {
+      told =
+          co_await AskNode(transport_, node, question, context.Within(try_max));
+    }
+    if (told.ok()) {
+      v1::NodeReply reply;
+      if (reply.ParseFromString(*told)) co_return reply;
+      co_return absl::DataLossError(
+          "malformed response from a node in another cell");
+    }
+    if (!IsWorthAskingAgain(told.status())) co_return told.status();
+    // Nothing is written by what is asked here.
+    if (context.TimeLeft() <= kAskAgain)
+      co_return CellUnreachable(group, told.status().message());
+    co_await timers_->Sleep(kAskAgain);
+  }
 }
 
 // Its leader, who has the newest; when that does not answer, all in turn. Not

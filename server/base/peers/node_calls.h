@@ -5,15 +5,14 @@
 #ifndef TRIREME_SERVER_BASE_PEERS_NODE_CALLS_H_
 #define TRIREME_SERVER_BASE_PEERS_NODE_CALLS_H_
 
-#include <memory>
+#include <string>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
 #include "replication/replicas.h"
 #include "replication/transport.h"
+#include "server/base/api/request_context.h"
+#include "server/base/api/task.h"
 #include "server/base/api/timers.h"
-#include "storage/base/clock.h"
 #include "storage/catalog/catalog.h"
 #include "trireme/internal/node_calls.pb.h"
 
@@ -21,25 +20,20 @@ namespace trireme {
 
 class NodeCalls {
  public:
-  using Done = absl::AnyInvocable<void(absl::StatusOr<v1::NodeReply>)>;
-
   // All pointers must outlive it.
   NodeCalls(const Catalog* catalog, Replicas* replicas, Transport* transport,
-            Timers* timers, Clock* clock)
+            Timers* timers)
       : catalog_(catalog),
         replicas_(replicas),
         transport_(transport),
-        timers_(timers),
-        clock_(clock) {}
+        timers_(timers) {}
 
-  // It tries the nodes of the call's group until one responds, within
-  // `timeout`.
-  void Send(const v1::NodeCall& call, absl::Duration timeout, Done done) const;
+  // It tries the nodes of the call's group until one responds, or until the
+  // deadline.
+  Task<absl::StatusOr<v1::NodeReply>> Send(v1::NodeCall call,
+                                           RequestContext context) const;
 
  private:
-  struct Attempt;
-
-  void Try(const std::shared_ptr<Attempt>& attempt) const;
   NodeId WhoHas(GroupId group, int tries) const;
 
   // Set at construction.
@@ -47,8 +41,13 @@ class NodeCalls {
   Replicas* const replicas_;
   Transport* const transport_;
   Timers* const timers_;
-  Clock* const clock_;
 };
+
+// One attempt at one node, with a serialized NodeCall. Errors: those of
+// Transport::Ask.
+Task<absl::StatusOr<std::string>> AskNode(Transport* transport, NodeId node,
+                                          std::string question,
+                                          RequestContext context);
 
 }  // namespace trireme
 

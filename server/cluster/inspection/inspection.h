@@ -2,8 +2,7 @@
 // (proto/trireme/v1/inspection.proto). Only gRPC offers them, so they take its
 // messages. They run on their own small pool, and cannot starve consumers.
 //
-// Owned by the Broker; thread-safe. Only MeasureLags blocks. A request must
-// stay valid until its callback has been called.
+// Owned by the Broker; thread-safe. Only MeasureLags blocks.
 #ifndef TRIREME_SERVER_CLUSTER_INSPECTION_INSPECTION_H_
 #define TRIREME_SERVER_CLUSTER_INSPECTION_INSPECTION_H_
 
@@ -11,9 +10,12 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "server/access/caller.h"
-#include "server/base/api/api.h"
+#include "server/base/api/request_context.h"
+#include "server/base/api/task.h"
+#include "server/base/limits/memory_budget.h"
 #include "server/cluster/inspection/inspection_parts.h"
 #include "server/cluster/inspection/lag_meter.h"
 #include "server/cluster/inspection/record_decoder.h"
@@ -26,28 +28,24 @@ class Inspection {
  public:
   explicit Inspection(InspectionParts parts);
 
-  void ListAccessibleResources(
-      const v1::ListAccessibleResourcesRequest& request, const Caller& caller,
-      absl::Duration timeout,
-      Done<v1::ListAccessibleResourcesResponse> done) const;
-  void GetStreamMetrics(const v1::GetStreamMetricsRequest& request,
-                        absl::Duration timeout,
-                        Done<v1::GetStreamMetricsResponse> done) const;
-  void GetReaderLag(const v1::GetReaderLagRequest& request,
-                    absl::Duration timeout,
-                    Done<v1::GetReaderLagResponse> done) const;
-  void GetChannelLag(FoundChannel channel, absl::Duration timeout,
-                     Done<v1::GetChannelLagResponse> done) const;
-  void SearchRecords(const v1::SearchRecordsRequest& request,
-                     RecordDecoder::MayReadSchema may_read_schema,
-                     absl::Duration timeout,
-                     Done<v1::SearchRecordsResponse> done) const;
-  void SampleHotKeys(const v1::SampleHotKeysRequest& request,
-                     absl::Duration timeout,
-                     Done<v1::SampleHotKeysResponse> done) const;
-  void ReadRejectedRecords(const v1::ReadRejectedRecordsRequest& request,
-                           Channel channel, absl::Duration timeout,
-                           Done<v1::ReadRejectedRecordsResponse> done) const;
+  Task<absl::StatusOr<v1::ListAccessibleResourcesResponse>>
+  ListAccessibleResources(v1::ListAccessibleResourcesRequest request,
+                          RequestContext context) const;
+  Task<absl::StatusOr<v1::GetStreamMetricsResponse>> GetStreamMetrics(
+      v1::GetStreamMetricsRequest request, RequestContext context) const;
+  Task<absl::StatusOr<v1::GetReaderLagResponse>> GetReaderLag(
+      v1::GetReaderLagRequest request, RequestContext context) const;
+  Task<absl::StatusOr<v1::GetChannelLagResponse>> GetChannelLag(
+      FoundChannel channel, RequestContext context) const;
+  Task<absl::StatusOr<v1::SearchRecordsResponse>> SearchRecords(
+      v1::SearchRecordsRequest request,
+      RecordDecoder::MayReadSchema may_read_schema,
+      RequestContext context) const;
+  Task<absl::StatusOr<v1::SampleHotKeysResponse>> SampleHotKeys(
+      v1::SampleHotKeysRequest request, RequestContext context) const;
+  Task<absl::StatusOr<v1::ReadRejectedRecordsResponse>> ReadRejectedRecords(
+      v1::ReadRejectedRecordsRequest request, Channel channel,
+      RequestContext context) const;
 
   // It names only the readers that the caller may describe, and counts the
   // rest.
@@ -59,22 +57,16 @@ class Inspection {
   }
 
  private:
-  // Runs `work` on the pool, or fails the call if too many are waiting.
-  template <typename Response, typename Work>
-  void Schedule(Work work, Done<Response> done) const;
-  // Wraps work that decodes records, so that it first waits for memory.
-  template <typename Work>
-  auto InBudget(Work work) const;
-  // Calls `done` with the result of `work`, which gets the current stream.
-  template <typename Response, typename Work>
-  void WithStream(const std::string& name, absl::Duration timeout, Work work,
-                  Done<Response> done) const;
-  // The same on the pool, once all acknowledged records can be read.
-  template <typename Response, typename Work>
-  void WithRecords(const std::string& name, absl::Duration timeout, Work work,
-                   Done<Response> done) const;
-  void FindStream(const std::string& name, absl::Duration timeout,
-                  FoundStream found) const;
+  // Continues on the pool, or fails if too many calls are waiting.
+  Task<absl::Status> EnterPool() const;
+  // Precedes work that decodes records. Blocks.
+  absl::Status AwaitMemory(MemoryBudget::Share* share) const;
+  Task<absl::StatusOr<StreamPtr>> FindStream(const std::string& name,
+                                             RequestContext context) const;
+  // The same, but it continues on the pool, once all acknowledged records can
+  // be read.
+  Task<absl::StatusOr<StreamPtr>> FindReadable(const std::string& name,
+                                               RequestContext context) const;
   absl::StatusOr<std::vector<const Shard*>> FindShards(
       const Stream& stream,
       const google::protobuf::RepeatedPtrField<std::string>& ids) const;
