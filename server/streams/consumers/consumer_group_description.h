@@ -5,14 +5,10 @@
 #ifndef TRIREME_SERVER_STREAMS_CONSUMERS_CONSUMER_GROUP_DESCRIPTION_H_
 #define TRIREME_SERVER_STREAMS_CONSUMERS_CONSUMER_GROUP_DESCRIPTION_H_
 
-#include <memory>
+#include <cstddef>
 #include <optional>
-#include <string>
-#include <utility>
-#include <vector>
 
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
 #include "replication/replicas.h"
 #include "server/base/api/consumer_group_api.h"
 #include "server/base/api/router.h"
@@ -39,17 +35,16 @@ class ConsumerGroupDescription {
         pool_(pool),
         clock_(clock) {}
 
-  void Describe(const DescribeGroupRequest& request, absl::Duration timeout,
-                Done<DescribeGroupResponse> done);
+  Task<absl::StatusOr<DescribeGroupResponse>> Describe(
+      DescribeGroupRequest request, RequestContext context);
 
  private:
-  struct Call;
-
-  // Fills in all but how far shards are behind. False: there is no such group.
-  bool ReadGroup(Call* call) const;
-  void FillPage(Call* call) const;
-  void AwaitShards(std::shared_ptr<Call> call);
-  absl::Status ReadLags(Call* call) const;
+  // Fills in the group and its loads. False: there is no such group.
+  bool ReadGroup(absl::string_view name, DescribeGroupResponse* response) const;
+  // `after` is empty for the first page.
+  void FillPage(std::optional<ShardIndex> after, size_t page,
+                DescribeGroupResponse* response) const;
+  absl::Status ReadLags(DescribeGroupResponse* response) const;
 
   // Set at construction.
   const LeaseTable* const leases_;

@@ -4,6 +4,7 @@
 #ifndef TRIREME_SERVER_STREAMS_CONSUMERS_CONSUMER_GROUP_STARTS_H_
 #define TRIREME_SERVER_STREAMS_CONSUMERS_CONSUMER_GROUP_STARTS_H_
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "server/base/api/api.h"
@@ -23,11 +24,12 @@ absl::StatusOr<LeasePosition> GroupStartOf(const StartingPosition& from,
                                            absl::Time now);
 
 // Completes the join of a new group, or the reset of a group or of one shard,
-// with the first position in each shard that a group at `from` expects. `reads`
-// and `clock` must outlive the call of `done`. Errors: as GetShardIterator.
-void FixGroupStart(ReadOperations* reads, Clock* clock, const Stream& stream,
-                   LeasePosition from, v1::GroupCommand command,
-                   absl::Duration deadline, Done<v1::GroupCommand> done);
+// with the first position in each shard that a group at `from` expects. Errors:
+// as GetShardIterator.
+Task<absl::Status> FixGroupStart(ReadOperations* reads, Clock* clock,
+                                 const Stream& stream, LeasePosition from,
+                                 v1::GroupCommand* command,
+                                 RequestContext context);
 
 }  // namespace trireme
 

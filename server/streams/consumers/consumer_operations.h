@@ -8,10 +8,8 @@
 #ifndef TRIREME_SERVER_STREAMS_CONSUMERS_CONSUMER_OPERATIONS_H_
 #define TRIREME_SERVER_STREAMS_CONSUMERS_CONSUMER_OPERATIONS_H_
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
 #include "replication/replicas.h"
 #include "server/base/api/api.h"
 #include "server/base/api/call_meter.h"
@@ -30,66 +28,52 @@ class Command;
 
 class ConsumerOperations {
  public:
-  using StatusDone = absl::AnyInvocable<void(absl::Status)>;
+  // All pointers must outlive the operations.
+  struct Parts {
+    Router* router = nullptr;
+    Replicas* replicas = nullptr;
+    const TokenSigner* signer = nullptr;
+    Clock* clock = nullptr;
+    const CallMeter* meter = nullptr;
+    const QueueTable* queues = nullptr;
+  };
 
-  // All pointers must outlive this.
-  ConsumerOperations(Router* router, Replicas* replicas,
-                     const TokenSigner* signer, Clock* clock,
-                     const CallMeter* meter, const QueueTable* queues)
-      : router_(router),
-        replicas_(replicas),
-        signer_(signer),
-        clock_(clock),
-        meter_(meter),
-        queues_(queues) {}
+  explicit ConsumerOperations(const Parts& parts) : parts_(parts) {}
 
-  void Register(const RegisterConsumerRequest& request, absl::Duration timeout,
-                Done<FoundConsumer> done);
-  void Deregister(const ConsumerAddress& consumer, absl::Duration timeout,
-                  StatusDone done);
-  void Describe(const ConsumerAddress& consumer, absl::Duration timeout,
-                Done<FoundConsumer> done);
-  void List(const ListConsumersRequest& request, absl::Duration timeout,
-            Done<ListConsumersResponse> done);
+  Task<absl::StatusOr<FoundConsumer>> Register(RegisterConsumerRequest request,
+                                               RequestContext context);
+  Task<absl::Status> Deregister(ConsumerAddress consumer,
+                                RequestContext context);
+  Task<absl::StatusOr<FoundConsumer>> Describe(ConsumerAddress consumer,
+                                               RequestContext context);
+  Task<absl::StatusOr<ListConsumersResponse>> List(ListConsumersRequest request,
+                                                   RequestContext context);
   // By ARN, all below.
-  void AddTags(const AddTagsRequest& request, absl::Duration timeout,
-               StatusDone done);
-  void RemoveTags(const RemoveTagsRequest& request, absl::Duration timeout,
-                  StatusDone done);
-  void ListTags(const ListTagsRequest& request, absl::Duration timeout,
-                Done<ListTagsResponse> done);
-  void PutPolicy(const PutPolicyRequest& request, absl::Duration timeout,
-                 StatusDone done);
+  Task<absl::Status> AddTags(AddTagsRequest request, RequestContext context);
+  Task<absl::Status> RemoveTags(RemoveTagsRequest request,
+                                RequestContext context);
+  Task<absl::StatusOr<ListTagsResponse>> ListTags(ListTagsRequest request,
+                                                  RequestContext context);
+  Task<absl::Status> PutPolicy(PutPolicyRequest request,
+                               RequestContext context);
   // "{}" for a consumer that has none.
-  void GetPolicy(const StreamAddress& resource, absl::Duration timeout,
-                 Done<std::string> done);
-  void DeletePolicy(const StreamAddress& resource, absl::Duration timeout,
-                    StatusDone done);
+  Task<absl::StatusOr<std::string>> GetPolicy(StreamAddress resource,
+                                              RequestContext context);
+  Task<absl::Status> DeletePolicy(StreamAddress resource,
+                                  RequestContext context);
 
  private:
-  // These follow the checks of the public method of the same name.
-  void RegisterNow(const RegisterConsumerRequest& request,
-                   absl::Duration timeout, Done<FoundConsumer> done);
-  void DeregisterNow(const ConsumerAddress& consumer, absl::Duration timeout,
-                     StatusDone done);
-  void DescribeNow(const ConsumerAddress& consumer, absl::Duration timeout,
-                   Done<FoundConsumer> done);
-  void ListNow(const ListConsumersRequest& request, absl::Duration timeout,
-               Done<ListConsumersResponse> done);
-
   // The stream as it is after a read barrier, and the consumer in it.
   struct Found {
     StreamPtr stream;
     const ConsumerRow* consumer = nullptr;  // Of `stream`.
   };
-  using Plan =
-      absl::AnyInvocable<absl::StatusOr<v1::Command>(const Found& found)>;
 
-  void Find(const ConsumerAddress& consumer, absl::Duration timeout,
-            Done<Found> done);
-  // Finds the consumer and does to it what `plan` makes of it.
-  void Change(const ConsumerAddress& consumer, absl::Duration timeout,
-              Plan plan, StatusDone done);
+  Task<absl::StatusOr<Found>> Find(ConsumerAddress consumer,
+                                   RequestContext context);
+  // Proposes a change of a consumer that was just found.
+  Task<absl::Status> Change(const Found& found, v1::Command command,
+                            RequestContext context);
   absl::Status CheckRoomFor(const Stream& stream, absl::string_view name) const;
   uint32_t ConsumersMax() const;  // Of a stream, including its queues.
   absl::StatusOr<ListConsumersResponse> ListFrom(const Stream& stream,
@@ -97,12 +81,7 @@ class ConsumerOperations {
                                                  size_t limit) const;
 
   // Set at construction.
-  Router* const router_;
-  Replicas* const replicas_;
-  const TokenSigner* const signer_;
-  Clock* const clock_;
-  const CallMeter* const meter_;
-  const QueueTable* const queues_;
+  const Parts parts_;
 };
 
 }  // namespace trireme

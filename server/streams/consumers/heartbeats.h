@@ -9,7 +9,6 @@
 #ifndef TRIREME_SERVER_STREAMS_CONSUMERS_HEARTBEATS_H_
 #define TRIREME_SERVER_STREAMS_CONSUMERS_HEARTBEATS_H_
 
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -27,6 +26,10 @@
 
 namespace trireme {
 
+namespace v1 {
+class Command;
+}
+
 class Heartbeats {
  public:
   // All pointers must outlive this.
@@ -38,10 +41,10 @@ class Heartbeats {
         timers_(timers),
         clock_(clock) {}
 
-  // `done` gets the worker's leases. Errors: kWorkerExpired, kWorkerReplaced;
+  // Returns the worker's leases. Errors: kWorkerExpired, kWorkerReplaced;
   // of the proposal, whose time is that of the one who waits longest.
-  void Send(const HeartbeatRequest& request, absl::Duration timeout,
-            Done<WorkerLeases> done);
+  Task<absl::StatusOr<WorkerLeases>> Send(const HeartbeatRequest& request,
+                                          RequestContext context);
 
  private:
   // A heartbeat that waits for its answer.
@@ -54,18 +57,21 @@ class Heartbeats {
     // The leases it says it has: their counters.
     absl::flat_hash_map<ShardIndex, uint64_t> named;
     absl::flat_hash_map<ShardIndex, uint64_t> bytes_per_second;
-    Done<WorkerLeases> done;
+    Resume<absl::StatusOr<WorkerLeases>> resume;
   };
   struct Batch {
     std::vector<Waiting> heartbeats;
     size_t loads = 0;
     absl::Duration deadline;  // Monotonic.
   };
-  using BatchPtr = std::shared_ptr<Batch>;
 
-  void ProposeWaiting();
-  void Propose(Batch batch);
-  void OnApplied(const BatchPtr& batch, const ProposalOutcome& outcome);
+  void Enqueue(Waiting heartbeat, absl::Duration deadline);
+  Task<> ProposeAfterGathering();
+  // Resumes every heartbeat of the batch.
+  Task<> Propose(Batch batch);
+  // Sets each heartbeat's `known`, and ends once this node has applied them.
+  Task<absl::Status> Commit(Batch* batch);
+  static v1::Command CommandOf(const Batch& batch);
   void Answer(Batch* batch);
   static absl::Status WhyUnknown(const ConsumerGroups& groups,
                                  const Waiting& heartbeat);

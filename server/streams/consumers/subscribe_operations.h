@@ -7,10 +7,10 @@
 #ifndef TRIREME_SERVER_STREAMS_CONSUMERS_SUBSCRIBE_OPERATIONS_H_
 #define TRIREME_SERVER_STREAMS_CONSUMERS_SUBSCRIBE_OPERATIONS_H_
 
+#include <cstdint>
 #include <memory>
 
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
 #include "replication/replicas.h"
 #include "server/base/api/api.h"
 #include "server/base/api/consumer_names.h"
@@ -27,46 +27,53 @@ namespace trireme {
 
 class SubscribeOperations {
  public:
-  // All pointers must outlive this.
-  SubscribeOperations(Router* router, ReadOperations* reads,
-                      Subscriptions* subscriptions, ShardClaims* claims,
-                      Replicas* replicas, const RateLimits* rates, Clock* clock)
-      : router_(router),
-        reads_(reads),
-        subscriptions_(subscriptions),
-        requests_(claims, replicas, clock),
-        claims_(claims),
-        rates_(rates),
-        clock_(clock) {}
+  // All pointers must outlive the operations.
+  struct Parts {
+    Router* router = nullptr;
+    ReadOperations* reads = nullptr;
+    Subscriptions* subscriptions = nullptr;
+    ShardClaims* claims = nullptr;
+    Replicas* replicas = nullptr;
+    const RateLimits* rates = nullptr;
+    Clock* clock = nullptr;
+  };
+
+  explicit SubscribeOperations(const Parts& parts)
+      : parts_(parts),
+        requests_(parts.claims, parts.router, parts.replicas, parts.clock) {}
 
   // `sink` gets the events until its Finish; an error instead of a
-  // subscription means that it gets nothing. The request is copied. `timeout`
-  // is for finding the position and, of a registered consumer, for claiming the
-  // shard: ResourceInUse when it is its other subscription's.
+  // subscription means that it gets nothing. The request is copied. The
+  // deadline is for finding the position and, of a registered consumer, for
+  // claiming the shard: ResourceInUse when it is its other subscription's.
   absl::StatusOr<std::shared_ptr<Subscription>> Subscribe(
-      const SubscribeToShardRequest& request, absl::Duration timeout,
-      SubscriptionSink* sink);
+      const SubscribeToShardRequest& request, SubscriptionSink* sink,
+      RequestContext context);
 
  private:
-  // A request on its way; outlives its call, which may be gone any time.
-  struct Call;
-  using CallPtr = std::shared_ptr<Call>;
+  struct Registration {
+    StreamId stream;
+    uint32_t consumer = 0;  // Its number.
+  };
 
-  void FindConsumer(CallPtr call);
-  void FindPosition(CallPtr call);
-  void Confirm(CallPtr call, ShardPosition found);
-  void EnterOfConsumer(CallPtr call, ShardPosition position);
-  void Claim(CallPtr call, ShardPosition position);
-  absl::Duration TimeLeft(const Call& call) const;
+  // Outlives the client's call, which may end at any time.
+  Task<> Begin(SubscribeToShardRequest request,
+               std::shared_ptr<Subscription> subscription,
+               RequestContext context);
+  Task<absl::StatusOr<ShardPosition>> FindPosition(
+      StreamAddress stream, const SubscribeToShardRequest& request,
+      RequestContext context);
+  // FindPosition for a registered consumer, which must also claim the shard.
+  Task<absl::StatusOr<ShardPosition>> ClaimPosition(
+      const SubscribeToShardRequest& request,
+      std::weak_ptr<Subscription> subscription, RequestContext context);
+  Task<absl::StatusOr<Registration>> FindRegistration(const ConsumerName& named,
+                                                      RequestContext context);
 
   // Set at construction.
-  Router* const router_;
-  ReadOperations* const reads_;
-  Subscriptions* const subscriptions_;
-  ClaimRequests requests_;
-  ShardClaims* const claims_;
-  const RateLimits* const rates_;
-  Clock* const clock_;
+  const Parts parts_;
+
+  ClaimRequests requests_;  // Thread-safe.
 };
 
 }  // namespace trireme

@@ -9,6 +9,7 @@
 #define TRIREME_SERVER_STREAMS_LEADER_AUTOSCALER_H_
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 
 #include "absl/base/thread_annotations.h"
@@ -16,6 +17,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "replication/replicas.h"
+#include "server/base/api/task.h"
 #include "server/base/api/timers.h"
 #include "server/streams/leader/scaling.h"
 #include "server/streams/reading/stream_loads.h"
@@ -51,7 +53,7 @@ class Autoscaler {
   std::optional<v1::Command> Plan(const Stream& stream, absl::Time now);
   // Nothing is under way for the stream, nor was refused a moment ago.
   bool MayScale(StreamId stream, absl::Time now);
-  void Propose(const Stream& stream, const v1::Command& command);
+  Task<> Propose(std::shared_ptr<const Stream> stream, v1::Command command);
 
   // Set at construction.
   const ScalingRules rules_;

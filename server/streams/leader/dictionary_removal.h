@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "server/base/api/task.h"
 #include "server/streams/admin/retention_operations.h"
 #include "server/streams/reading/shard_logs.h"
 #include "server/streams/tables/table_operations.h"
@@ -37,12 +38,13 @@ class DictionaryRemoval {
 
   // False if the dictionary has to wait for its records to go.
   bool StartNextStep(Found found) const;
-  void NoteLastRecord(Found found) const;
-  void TrimExpired(const StreamPtr& stream, int64_t until_ms) const;
+  Task<> NoteLastRecord(Found found) const;
+  Task<> TrimExpired(StreamPtr stream, int64_t until_ms) const;
   // Nothing if this node does not know all of the stream's logs.
   std::optional<int64_t> LastArrivalMs(const Stream& stream) const;
   // Replaces the row, unless it has changed.
-  void Store(const Found& found) const;
+  Task<> Store(Found found) const;
+  RequestContext StepContext() const;
 
   // Set at construction.
   TableOperations* const tables_;

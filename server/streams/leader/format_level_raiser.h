@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "replication/replicas.h"
+#include "server/base/api/task.h"
 #include "server/base/api/timers.h"
 #include "storage/base/clock.h"
 #include "storage/catalog/catalog.h"
@@ -35,9 +36,8 @@ class FormatLevelRaiser {
   absl::StatusOr<uint32_t> SafeLevel() const;
 
  private:
-  void ScheduleStep();
-  void Step();
-  void Raise();
+  Task<> Run();
+  Task<> MaybeRaise();
   void WarnIfStuck();
 
   // Set at construction.

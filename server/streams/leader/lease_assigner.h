@@ -19,6 +19,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "replication/replicas.h"
+#include "server/base/api/task.h"
 #include "server/base/api/timers.h"
 #include "storage/base/clock.h"
 #include "storage/consumer_groups/lease_table.h"
@@ -65,7 +66,7 @@ class LeaseAssigner {
                      const Watch& watch, absl::Duration now);
   void Assign(const ConsumerGroupId& id, const ConsumerGroup& group,
               const Watch& watch, absl::Duration now);
-  void Propose(const ConsumerGroupId& id, const v1::Command& command);
+  Task<> Propose(ConsumerGroupId id, v1::Command command);
 
   // Set at construction.
   const LeaseTable* const leases_;

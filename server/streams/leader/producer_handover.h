@@ -8,16 +8,16 @@
 #define TRIREME_SERVER_STREAMS_LEADER_PRODUCER_HANDOVER_H_
 
 #include <functional>
-#include <memory>
 #include <set>
 #include <utility>
 #include <vector>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "replication/replicas.h"
+#include "server/base/api/task.h"
 #include "server/base/api/timers.h"
+#include "storage/base/clock.h"
 #include "storage/base/ids.h"
 #include "storage/catalog/catalog.h"
 #include "storage/shards/producer_row.h"
@@ -32,39 +32,41 @@ using ShardSet = std::set<ShardIndex>;
 class ProducerHandover {
  public:
   // The pointers must outlive this, and this its runs.
-  ProducerHandover(Replicas* replicas, Timers* timers, ReadProducers read)
-      : replicas_(replicas), timers_(timers), read_(std::move(read)) {}
+  ProducerHandover(Replicas* replicas, Timers* timers, Clock* clock,
+                   ReadProducers read)
+      : replicas_(replicas),
+        timers_(timers),
+        clock_(clock),
+        read_(std::move(read)) {}
 
   struct Outcome {
     absl::Status status;  // The first reason for what follows.
     ShardSet untold;      // Parents one of whose children does not know.
   };
-  using Done = absl::AnyInvocable<void(Outcome)>;
   // `parents` of the stream's reshards, which are sealed and have producers.
-  // `may_archive`: the cluster has format level 5. `done` is called once, on
-  // any thread.
-  void Run(std::shared_ptr<const Stream> stream, const ShardSet& parents,
-           bool may_archive, Done done);
+  // `may_archive`: the cluster has format level 5.
+  Task<Outcome> Run(const Stream& stream, const ShardSet& parents,
+                    bool may_archive);
 
  private:
-  struct Call;
-  using CallPtr = std::shared_ptr<Call>;
+  struct Import;
+  struct Progress;
 
-  // Once this replica has applied the seals: one reshard after the other, with
-  // as many commands at a time as may be.
-  void Tell(const CallPtr& call);
-  void TellSoon(const CallPtr& call);
+  // Ends once this replica has applied the seals.
+  Task<> AwaitSeals(Progress* progress);
+  // The next commands, one reshard after the other, and as many as may be in
+  // flight together.
+  std::vector<Import> TakeImports(Progress* progress) const;
   // All that the parents of a reshard know.
   absl::StatusOr<std::vector<ProducerRow>> ReadParents(
       const Stream& stream, const Reshard& reshard) const;
   // Queues the commands for the children of a reshard.
-  absl::Status Prepare(Call& call, const Reshard& reshard) const;
-  void OnAnswer(const CallPtr& call, const Reshard& reshard,
-                const absl::Status& status, uint64_t bytes);
+  absl::Status Prepare(const Reshard& reshard, Progress* progress) const;
 
   // Set at construction.
   Replicas* const replicas_;
   Timers* const timers_;
+  Clock* const clock_;
   const ReadProducers read_;
 };
 

@@ -18,6 +18,8 @@
 #include "absl/time/time.h"
 #include "replication/applier.h"
 #include "replication/replicas.h"
+#include "server/base/api/request_context.h"
+#include "server/base/api/task.h"
 #include "server/base/api/timers.h"
 #include "server/streams/leader/producer_handover.h"
 #include "storage/base/clock.h"
@@ -25,10 +27,6 @@
 #include "storage/catalog/catalog.h"
 
 namespace trireme {
-
-namespace v1 {
-class Command;
-}
 
 class StreamLifecycle : public AppliedObserver {
  public:
@@ -39,7 +37,7 @@ class StreamLifecycle : public AppliedObserver {
         replicas_(replicas),
         timers_(timers),
         clock_(clock),
-        handover_(replicas, timers, std::move(read_producers)) {}
+        handover_(replicas, timers, clock, std::move(read_producers)) {}
 
   // Begins to look for work, now and periodically.
   void Start();
@@ -68,20 +66,15 @@ class StreamLifecycle : public AppliedObserver {
   std::vector<StreamPtr> TakeDue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // One pass over the steps of a stream.
   struct Round;
-  using RoundPtr = std::shared_ptr<Round>;
-  void Begin(StreamPtr stream);
-  void TakeStep(const RoundPtr& round);
-  void OnReply(const RoundPtr& round, GroupId group, const v1::Command& command,
-               const ProposalOutcome& outcome);
-  void HandOver(const RoundPtr& round);
+  Task<> RunRound(StreamPtr stream);
+  // True if it has ended the stream's state without a failure.
+  Task<bool> Advance(const Stream& stream);
+  Task<> TakeSteps(Round* round);
+  Task<> HandOver(ShardSet parents, Round* round);
   static ShardSet ParentsToHandOver(const Round& round);
-  void OnHandedOver(const RoundPtr& round,
-                    const ProducerHandover::Outcome& outcome);
-  void Finish(const RoundPtr& round);
-  void FinishWhenAllKnow(const RoundPtr& round, absl::Duration deadline);
-  void EndRound(StreamId stream, bool ok);
-  void Propose(GroupId group, const v1::Command& command,
-               absl::AnyInvocable<void(ProposalOutcome)> done);
+  Task<> AwaitAllNodes(const Stream& stream);
+  Task<bool> Finish(const Round& round);
+  RequestContext StepContext() const;
 
   // Set at construction.
   const Catalog* const catalog_;

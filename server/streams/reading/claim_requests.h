@@ -8,6 +8,7 @@
 #ifndef TRIREME_SERVER_STREAMS_READING_CLAIM_REQUESTS_H_
 #define TRIREME_SERVER_STREAMS_READING_CLAIM_REQUESTS_H_
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -16,8 +17,11 @@
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "replication/proposal.h"
 #include "replication/replicas.h"
+#include "server/base/api/consumer_names.h"
+#include "server/base/api/request_context.h"
+#include "server/base/api/router.h"
+#include "server/base/api/task.h"
 #include "server/streams/reading/shard_claims.h"
 #include "storage/base/clock.h"
 
@@ -33,16 +37,19 @@ v1::Command EmptyClaimsCommand();
 class ClaimRequests {
  public:
   // All pointers must outlive this.
-  ClaimRequests(ShardClaims* claims, Replicas* replicas, Clock* clock)
-      : claims_(claims), replicas_(replicas), clock_(clock) {}
+  ClaimRequests(ShardClaims* claims, const Router* router, Replicas* replicas,
+                Clock* clock)
+      : claims_(claims), router_(router), replicas_(replicas), clock_(clock) {}
 
   // A number for a subscription, to be claimed with.
   uint64_t NewSubscription();
 
-  // Proposes a claim that was added to the ShardClaims. It is decided when the
+  // Adds a claim to the ShardClaims and proposes it. It is decided when the
   // time of all that were waiting for the group before it is up, too: granted,
   // refused (ResourceInUse) or given up.
-  void Claim(const WantedShard& wanted, absl::Duration timeout);
+  Task<absl::Status> Claim(WantedShard wanted, ConsumerName consumer,
+                           std::weak_ptr<Subscription> subscription,
+                           RequestContext context);
 
  private:
   struct Asked {
@@ -57,15 +64,23 @@ class ClaimRequests {
     Batch waiting;
   };
 
-  void Propose(GroupId group, Batch batch);
-  void OnOutcome(GroupId group, Batch batch, const ProposalOutcome& outcome);
+  void Enqueue(GroupId group, const Asked& asked);
+  // Proposes `batch`, and then the group's queue until that is empty.
+  Task<> ProposeAll(GroupId group, Batch batch);
+  static v1::Command CommandOf(const Batch& batch);
+  // Has the batch's latest deadline.
+  RequestContext ContextOf(const Batch& batch) const;
+  // Keeps only the claims that are worth proposing again, and gives up the
+  // rest.
+  void KeepRetries(const absl::Status& failure, Batch* batch);
   // Of a group that is elsewhere, by its answer.
   void Decide(const Batch& batch, const std::string& reply);
   // The entry is applied somewhere: once it is here, it is decided.
-  void AwaitHere(GroupId group, const Batch& batch);
+  Task<> AwaitHere(GroupId group, Batch batch);
 
   // Set at construction.
   ShardClaims* const claims_;
+  const Router* const router_;
   Replicas* const replicas_;
   Clock* const clock_;
 

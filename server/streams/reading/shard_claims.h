@@ -13,17 +13,18 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
-#include "absl/functional/any_invocable.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "replication/applier.h"
+#include "server/base/api/task.h"
 #include "server/base/api/work_pool.h"
 #include "server/streams/reading/subscription.h"
 #include "storage/base/ids.h"
@@ -41,17 +42,14 @@ struct WantedShard {
 
 class ShardClaims : public AppliedObserver {
  public:
-  // Called once, off the applier's thread: OK from when on the shard is the
-  // subscription's.
-  using Decided = absl::AnyInvocable<void(absl::Status)>;
-
   // `pool` must outlive this.
   explicit ShardClaims(WorkPool* pool) : pool_(pool) {}
 
   // Before the claim is proposed. From here on a deregistration is seen; one
-  // that came before is in the catalogue.
+  // that came before is in the catalogue. `decided` continues on the pool: with
+  // OK from when on the shard is the subscription's.
   void Add(const WantedShard& wanted, std::weak_ptr<Subscription> subscription,
-           Decided decided);
+           Resume<absl::Status> decided);
   // False once it is decided, also when this did it.
   bool IsOpen(const ClaimKey& key, uint64_t subscription) const;
   // Decides what has not been decided: the claim will not be granted.
@@ -75,7 +73,7 @@ class ShardClaims : public AppliedObserver {
   struct Held {
     WantedShard wanted;
     std::weak_ptr<Subscription> subscription;
-    Decided decided;  // Null once granted.
+    std::optional<Resume<absl::Status>> decided;  // Empty once granted.
   };
   // For one key: one that is granted at most, and those that wait.
   using All = std::multimap<ClaimKey, Held>;
