@@ -46,37 +46,27 @@ absl::Status CheckMode(const Stream& stream, StreamMode mode,
           " mode."));
 }
 
-void CapacityOperations::UpdateStreamMode(
-    const UpdateStreamModeRequest& request, absl::Duration timeout,
-    StatusDone done) {
-  if (request.mode == StreamMode::kOnDemand ||
-      !rates_->LimitsStream(meter_->NameOf(request.stream)))
-    return UpdateStreamModeNow(request, timeout, std::move(done));
-  outlets_->CheckIsUnread(
-      request.stream, timeout,
-      [this, request, timeout,
-       done = std::move(done)](absl::Status unread) mutable {
-        if (!unread.ok()) return done(std::move(unread));
-        UpdateStreamModeNow(request, timeout, std::move(done));
-      });
-}
-
-void CapacityOperations::UpdateStreamModeNow(
-    const UpdateStreamModeRequest& request, absl::Duration timeout,
-    StatusDone done) {
+Task<absl::Status> CapacityOperations::UpdateStreamMode(
+    UpdateStreamModeRequest request, RequestContext context) {
+  const absl::string_view name =
+      ResolveStreamName(request.stream, parts_.router->account()).value_or("");
+  if (request.mode != StreamMode::kOnDemand &&
+      parts_.rates->LimitsStream(name)) {
+    CO_RETURN_IF_ERROR(
+        co_await parts_.outlets->CheckIsUnread(request.stream, context));
+  }
   Violations violations;
   CheckWarmThroughput(request.warm_mibps, &violations);
-  if (!violations.empty()) return done(violations.ToStatus());
-  changes_->Apply(
-      request.stream, timeout,
-      [this, mode = request.mode, warm = request.warm_mibps](
-          const Stream& stream) { return PlanMode(stream, mode, warm); },
-      std::move(done));
+  CO_RETURN_IF_ERROR(violations.ToStatus());
+  const auto plan = [&](const Stream& stream) {
+    return PlanMode(stream, request.mode, request.warm_mibps);
+  };
+  co_return co_await parts_.changes->Apply(request.stream, plan, context);
 }
 
 absl::StatusOr<v1::Command> CapacityOperations::PlanMode(
     const Stream& stream, StreamMode mode, std::optional<int32_t> warm) const {
-  const Account& account = router_->account();
+  const Account& account = parts_.router->account();
   if (mode == StreamMode::kProvisioned) {
     if (warm.has_value()) {
       return OnlyOnDemand(stream.name, "warm throughput", account);
@@ -91,7 +81,8 @@ absl::StatusOr<v1::Command> CapacityOperations::PlanMode(
     }
   }
   if (warm.has_value()) {
-    RETURN_IF_ERROR(CheckCommitment(router_->catalog(), clock_->WallNow()));
+    RETURN_IF_ERROR(
+        CheckCommitment(parts_.router->catalog(), parts_.clock->WallNow()));
   }
   v1::Command command;
   v1::ChangeCapacityCommand& change = *command.mutable_change_capacity();
@@ -99,44 +90,37 @@ absl::StatusOr<v1::Command> CapacityOperations::PlanMode(
   change.set_mode(static_cast<uint32_t>(mode));
   if (warm.has_value()) change.set_warm_mibps(static_cast<uint32_t>(*warm));
   change.set_on_demand_streams_max(kOnDemandStreamsMax);
-  change.set_times_a_day_max(rates_->DailyMax(stream, DailyChange::kMode));
+  change.set_times_a_day_max(
+      parts_.rates->DailyMax(stream, DailyChange::kMode));
   return command;
 }
 
-void CapacityOperations::UpdateWarmThroughput(
-    const UpdateWarmThroughputRequest& request, absl::Duration timeout,
-    Done<UpdateWarmThroughputResponse> done) {
-  meter_->Run(Operation::kUpdateStreamWarmThroughput,
-              meter_->NameOf(request.stream), this,
-              &CapacityOperations::UpdateWarmThroughputNow, request, timeout,
-              std::move(done));
-}
-
-void CapacityOperations::UpdateWarmThroughputNow(
-    const UpdateWarmThroughputRequest& request, absl::Duration timeout,
-    Done<UpdateWarmThroughputResponse> done) {
+Task<absl::StatusOr<UpdateWarmThroughputResponse>>
+CapacityOperations::UpdateWarmThroughput(UpdateWarmThroughputRequest request,
+                                         RequestContext context) {
+  CO_RETURN_IF_ERROR(co_await parts_.meter->Enter(
+      Operation::kUpdateStreamWarmThroughput, request.stream, context));
   Violations violations;
   CheckWarmThroughput(request.warm_mibps, &violations);
-  if (!violations.empty()) return done(violations.ToStatus());
-  const int32_t warm = request.warm_mibps;
-  changes_->Change(
-      request.stream, timeout,
-      [this, warm](const Stream& stream) { return PlanWarm(stream, warm); },
-      [warm,
-       done = std::move(done)](absl::StatusOr<ChangedStream> changed) mutable {
-        if (!changed.ok()) return done(changed.status());
-        const WarmThroughput before =
-            changed->before->warm.value_or(WarmThroughput());
-        done(UpdateWarmThroughputResponse{
-            std::move(changed->before),
-            {static_cast<uint32_t>(warm), before.current_mibps}});
-      });
+  CO_RETURN_IF_ERROR(violations.ToStatus());
+  const auto plan = [&](const Stream& stream) {
+    return PlanWarm(stream, request.warm_mibps);
+  };
+  CO_ASSIGN_OR_RETURN(
+      ChangedStream changed,
+      co_await parts_.changes->Change(request.stream, plan, context));
+  const WarmThroughput before = changed.before->warm.value_or(WarmThroughput());
+  co_return UpdateWarmThroughputResponse{
+      std::move(changed.before),
+      {static_cast<uint32_t>(request.warm_mibps), before.current_mibps}};
 }
 
 absl::StatusOr<v1::Command> CapacityOperations::PlanWarm(const Stream& stream,
                                                          int32_t warm) const {
-  RETURN_IF_ERROR(CheckMode(stream, StreamMode::kOnDemand, router_->account()));
-  RETURN_IF_ERROR(CheckCommitment(router_->catalog(), clock_->WallNow()));
+  RETURN_IF_ERROR(
+      CheckMode(stream, StreamMode::kOnDemand, parts_.router->account()));
+  RETURN_IF_ERROR(
+      CheckCommitment(parts_.router->catalog(), parts_.clock->WallNow()));
   v1::Command command;
   v1::ChangeCapacityCommand& change = *command.mutable_change_capacity();
   change.set_stream_id(stream.id.value());
@@ -144,27 +128,22 @@ absl::StatusOr<v1::Command> CapacityOperations::PlanWarm(const Stream& stream,
   return command;
 }
 
-void CapacityOperations::UpdateRecordDistribution(
-    const UpdateRecordDistributionRequest& request, absl::Duration timeout,
-    StatusDone done) {
-  changes_->Apply(
-      request.stream, timeout,
-      [this, distribution = request.distribution](
-          const Stream& stream) -> absl::StatusOr<v1::Command> {
-        if (distribution == RecordDistribution::kAuto &&
-            stream.mode != StreamMode::kOnDemand) {
-          return OnlyOnDemand(stream.name,
-                              "the record distribution strategy AUTO",
-                              router_->account());
-        }
-        v1::Command command;
-        v1::UpdateStreamSettingsCommand& update =
-            *command.mutable_update_stream_settings();
-        update.set_stream_id(stream.id.value());
-        update.set_distribution(static_cast<uint32_t>(distribution));
-        return command;
-      },
-      std::move(done));
+Task<absl::Status> CapacityOperations::UpdateRecordDistribution(
+    UpdateRecordDistributionRequest request, RequestContext context) {
+  const auto plan = [&](const Stream& stream) -> absl::StatusOr<v1::Command> {
+    if (request.distribution == RecordDistribution::kAuto &&
+        stream.mode != StreamMode::kOnDemand) {
+      return OnlyOnDemand(stream.name, "the record distribution strategy AUTO",
+                          parts_.router->account());
+    }
+    v1::Command command;
+    v1::UpdateStreamSettingsCommand& update =
+        *command.mutable_update_stream_settings();
+    update.set_stream_id(stream.id.value());
+    update.set_distribution(static_cast<uint32_t>(request.distribution));
+    return command;
+  };
+  co_return co_await parts_.changes->Apply(request.stream, plan, context);
 }
 
 }  // namespace trireme

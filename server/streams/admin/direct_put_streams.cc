@@ -28,59 +28,52 @@ int32_t ShardCountFor(const v1::DirectPutSource& source, bool is_limited) {
 
 }  // namespace
 
-absl::Status DirectPutStreams::Refresh() const {
-  return Await<absl::Status>([this](auto done) {
-    router_->Refresh(kDirectPutTimeout, std::move(done));
-  });
+RequestContext DirectPutStreams::NewContext() const {
+  return {parts_.clock, kDirectPutTimeout};
 }
 
 absl::StatusOr<StreamId> DirectPutStreams::Create(
     const Channel& channel) const {
-  RETURN_IF_ERROR(Refresh());
+  RETURN_IF_ERROR(Await(parts_.router->Refresh(NewContext())));
   // Nobody would delete a stream that is created after its delivery stream has
   // gone.
-  const std::optional<Channel> current = channels_->Find(channel.id);
+  const std::optional<Channel> current = parts_.channels->Find(channel.id);
   if (!current || current->status() != OutletStatus::kCreating)
     return StreamId();
   const v1::DirectPutSource& source = channel.row.firehose().direct_put();
   const std::string& name = source.stream_name();
-  const StreamPtr stream = router_->catalog().Find(name);
+  const StreamPtr stream = parts_.router->catalog().Find(name);
   if (stream == nullptr) {
     CreateStreamRequest request;
     request.stream_name = name;
-    request.shard_count = ShardCountFor(source, limits_.LimitsStream(name));
-    RETURN_IF_ERROR(Await<absl::Status>([&](auto done) {
-      streams_->CreateStream(request, kDirectPutTimeout, std::move(done));
-    }));
+    request.shard_count =
+        ShardCountFor(source, parts_.limits.LimitsStream(name));
+    RETURN_IF_ERROR(Await(parts_.streams->CreateStream(request, NewContext())));
     return StreamId();
   }
   if (stream->status != StreamStatus::kActive) return StreamId();
   if (source.kms_key_id().empty() || stream->kms_key_id == source.kms_key_id())
     return stream->id;
   const EncryptionRequest request{{name}, true, source.kms_key_id()};
-  RETURN_IF_ERROR(Await<absl::Status>([&](auto done) {
-    settings_->StartStreamEncryption(request, kDirectPutTimeout,
-                                     std::move(done));
-  }));
+  RETURN_IF_ERROR(
+      Await(parts_.settings->StartStreamEncryption(request, NewContext())));
   return StreamId();
 }
 
 absl::StatusOr<bool> DirectPutStreams::Delete(const Channel& channel) const {
-  RETURN_IF_ERROR(Refresh());
+  RETURN_IF_ERROR(Await(parts_.router->Refresh(NewContext())));
   // The name in a restored row could be that of somebody else's stream.
   const StreamId id(channel.row.stream_id());
   const StreamPtr stream =
-      id == StreamId() ? router_->catalog().Find(
+      id == StreamId() ? parts_.router->catalog().Find(
                              channel.row.firehose().direct_put().stream_name())
-                       : router_->catalog().Find(id);
+                       : parts_.router->catalog().Find(id);
   if (stream == nullptr) return true;
   if (stream->status == StreamStatus::kDeleting) return false;
   RETURN_IF_ERROR(CheckHasNoOtherReader(*stream, channel));
-  RETURN_IF_ERROR(Await<absl::Status>([&](auto done) {
-    streams_->DeleteNamed(stream->name, stream->id,
-                          /*enforce_consumer_deletion=*/true, kDirectPutTimeout,
-                          std::move(done));
-  }));
+  RETURN_IF_ERROR(Await(parts_.streams->DeleteNamed(
+      stream->name, stream->id, /*enforce_consumer_deletion=*/true,
+      NewContext())));
   return false;
 }
 
@@ -92,11 +85,11 @@ absl::Status DirectPutStreams::CheckHasNoOtherReader(
         absl::StrCat("its stream '", stream.name, "' is in use by ", kind, " '",
                      name, "'; delete that first"));
   };
-  for (const Queue& queue : queues_->List()) {
+  for (const Queue& queue : parts_.queues->List()) {
     if (queue.row.stream_id() == stream.id.value())
       return in_use("queue", queue.row.name());
   }
-  for (const Channel& other : channels_->List()) {
+  for (const Channel& other : parts_.channels->List()) {
     if (other.row.stream_id() == stream.id.value() && other.id != channel.id)
       return in_use("channel", other.row.name());
   }

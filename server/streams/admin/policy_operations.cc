@@ -1,7 +1,5 @@
 #include "server/streams/admin/policy_operations.h"
 
-#include <utility>
-
 #include "server/access/resource_policy.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
@@ -20,41 +18,31 @@ v1::Command SetPolicy(const Stream& stream, const std::string& policy) {
 
 }  // namespace
 
-void PolicyOperations::Put(const PutPolicyRequest& request,
-                           absl::Duration timeout, StatusDone done) {
-  absl::Status checked = CheckPolicy(request);
-  if (!checked.ok()) return done(std::move(checked));
-  changes_->Apply(
-      request.resource, timeout,
-      [policy = std::string(request.policy)](const Stream& stream) {
-        return SetPolicy(stream, policy);
-      },
-      std::move(done));
+Task<absl::Status> PolicyOperations::Put(PutPolicyRequest request,
+                                         RequestContext context) {
+  CO_RETURN_IF_ERROR(CheckPolicy(request));
+  const auto plan = [&](const Stream& stream) {
+    return SetPolicy(stream, std::string(request.policy));
+  };
+  co_return co_await changes_->Apply(request.resource, plan, context);
 }
 
-void PolicyOperations::Get(const StreamAddress& resource,
-                           absl::Duration timeout, Done<std::string> done) {
-  const absl::StatusOr<StreamRef> ref =
-      ResolveStream(resource, router_->account());
-  if (!ref.ok()) return done(ref.status());
-  router_->FindFresh(
-      *ref, timeout,
-      [done = std::move(done)](absl::StatusOr<StreamPtr> found) mutable {
-        if (!found.ok()) return done(found.status());
-        done(PolicyOrNone((*found)->policy));
-      });
+Task<absl::StatusOr<std::string>> PolicyOperations::Get(
+    StreamAddress resource, RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const StreamRef ref,
+                      ResolveStream(resource, router_->account()));
+  CO_ASSIGN_OR_RETURN(const StreamPtr stream,
+                      co_await router_->FindFresh(ref, context));
+  co_return PolicyOrNone(stream->policy);
 }
 
-void PolicyOperations::Delete(const StreamAddress& resource,
-                              absl::Duration timeout, StatusDone done) {
-  changes_->Apply(
-      resource, timeout,
-      [arn = std::string(resource.arn)](
-          const Stream& stream) -> absl::StatusOr<v1::Command> {
-        if (stream.policy.empty()) return NoPolicy(arn);
-        return SetPolicy(stream, "");
-      },
-      std::move(done));
+Task<absl::Status> PolicyOperations::Delete(StreamAddress resource,
+                                            RequestContext context) {
+  const auto plan = [&](const Stream& stream) -> absl::StatusOr<v1::Command> {
+    if (stream.policy.empty()) return NoPolicy(resource.arn);
+    return SetPolicy(stream, "");
+  };
+  co_return co_await changes_->Apply(resource, plan, context);
 }
 
 }  // namespace trireme

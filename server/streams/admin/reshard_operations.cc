@@ -1,6 +1,5 @@
 #include "server/streams/admin/reshard_operations.h"
 
-#include <memory>
 #include <string>
 #include <utility>
 
@@ -67,32 +66,26 @@ absl::Status CheckTarget(const Stream& stream, uint32_t target) {
 
 }  // namespace
 
-void ReshardOperations::SplitShard(const SplitShardRequest& request,
-                                   absl::Duration timeout, StatusDone done) {
-  meter_->Run(Operation::kSplitShard, meter_->NameOf(request.stream), this,
-              &ReshardOperations::SplitShardNow, request, timeout,
-              std::move(done));
-}
-
-void ReshardOperations::SplitShardNow(const SplitShardRequest& request,
-                                      absl::Duration timeout, StatusDone done) {
+Task<absl::Status> ReshardOperations::SplitShard(SplitShardRequest request,
+                                                 RequestContext context) {
+  CO_RETURN_IF_ERROR(co_await parts_.meter->Enter(Operation::kSplitShard,
+                                                  request.stream, context));
   Violations violations;
   violations.CheckResourceName("shardToSplit", request.shard_to_split);
   violations.CheckPattern("newStartingHashKey", request.new_starting_hash_key,
                           kHashKeyPattern);
-  if (!violations.empty()) return done(violations.ToStatus());
-  changes_->Apply(
-      request.stream, timeout,
-      [this, shard = std::string(request.shard_to_split),
-       start = std::string(request.new_starting_hash_key)](
-          const Stream& stream) { return PlanSplitOf(stream, shard, start); },
-      std::move(done));
+  CO_RETURN_IF_ERROR(violations.ToStatus());
+  const auto plan = [&](const Stream& stream) {
+    return PlanSplitOf(stream, request.shard_to_split,
+                       request.new_starting_hash_key);
+  };
+  co_return co_await parts_.changes->Apply(request.stream, plan, context);
 }
 
 absl::StatusOr<v1::Command> ReshardOperations::PlanSplitOf(
     const Stream& stream, absl::string_view shard_id,
     absl::string_view new_start_text) const {
-  const Account& account = router_->account();
+  const Account& account = parts_.router->account();
   RETURN_IF_ERROR(CheckMode(stream, StreamMode::kProvisioned, account));
   ASSIGN_OR_RETURN(const Shard* shard,
                    FindOpenShard(stream, shard_id, account));
@@ -110,45 +103,36 @@ absl::StatusOr<v1::Command> ReshardOperations::PlanSplitOf(
                      " and less than the shard's EndingHashKey ",
                      HashKeyToString(shard->range.end), "."));
   }
-  RETURN_IF_ERROR(CheckShardLimit(router_->catalog(), 1, account));
+  RETURN_IF_ERROR(CheckShardLimit(parts_.router->catalog(), 1, account));
   v1::Command command;
   v1::SplitShardCommand& split = *command.mutable_split_shard();
   split.set_stream_id(stream.id.value());
   split.set_shard(shard->index.value());
   split.set_new_starting_hash_key(HashKeyToBytes(*new_start));
-  split.set_shards_open_max(ShardsMax(router_->catalog()));
+  split.set_shards_open_max(ShardsMax(parts_.router->catalog()));
   return command;
 }
 
-void ReshardOperations::MergeShards(const MergeShardsRequest& request,
-                                    absl::Duration timeout, StatusDone done) {
-  meter_->Run(Operation::kMergeShards, meter_->NameOf(request.stream), this,
-              &ReshardOperations::MergeShardsNow, request, timeout,
-              std::move(done));
-}
-
-void ReshardOperations::MergeShardsNow(const MergeShardsRequest& request,
-                                       absl::Duration timeout,
-                                       StatusDone done) {
+Task<absl::Status> ReshardOperations::MergeShards(MergeShardsRequest request,
+                                                  RequestContext context) {
+  CO_RETURN_IF_ERROR(co_await parts_.meter->Enter(Operation::kMergeShards,
+                                                  request.stream, context));
   Violations violations;
   violations.CheckResourceName("shardToMerge", request.shard_to_merge);
   violations.CheckResourceName("adjacentShardToMerge",
                                request.adjacent_shard_to_merge);
-  if (!violations.empty()) return done(violations.ToStatus());
-  changes_->Apply(
-      request.stream, timeout,
-      [this, shard = std::string(request.shard_to_merge),
-       adjacent =
-           std::string(request.adjacent_shard_to_merge)](const Stream& stream) {
-        return PlanMergeOf(stream, shard, adjacent);
-      },
-      std::move(done));
+  CO_RETURN_IF_ERROR(violations.ToStatus());
+  const auto plan = [&](const Stream& stream) {
+    return PlanMergeOf(stream, request.shard_to_merge,
+                       request.adjacent_shard_to_merge);
+  };
+  co_return co_await parts_.changes->Apply(request.stream, plan, context);
 }
 
 absl::StatusOr<v1::Command> ReshardOperations::PlanMergeOf(
     const Stream& stream, absl::string_view shard_id,
     absl::string_view adjacent_id) const {
-  const Account& account = router_->account();
+  const Account& account = parts_.router->account();
   RETURN_IF_ERROR(CheckMode(stream, StreamMode::kProvisioned, account));
   ASSIGN_OR_RETURN(const Shard* shard,
                    FindOpenShard(stream, shard_id, account));
@@ -171,52 +155,44 @@ absl::StatusOr<v1::Command> ReshardOperations::PlanMergeOf(
   return command;
 }
 
-void ReshardOperations::UpdateShardCount(const UpdateShardCountRequest& request,
-                                         absl::Duration timeout,
-                                         Done<UpdateShardCountResponse> done) {
-  meter_->Run(Operation::kUpdateShardCount, meter_->NameOf(request.stream),
-              this, &ReshardOperations::UpdateShardCountNow, request, timeout,
-              std::move(done));
-}
-
-void ReshardOperations::UpdateShardCountNow(
-    const UpdateShardCountRequest& request, absl::Duration timeout,
-    Done<UpdateShardCountResponse> done) {
+Task<absl::StatusOr<UpdateShardCountResponse>>
+ReshardOperations::UpdateShardCount(UpdateShardCountRequest request,
+                                    RequestContext context) {
+  CO_RETURN_IF_ERROR(co_await parts_.meter->Enter(Operation::kUpdateShardCount,
+                                                  request.stream, context));
   Violations violations;
   if (request.target_shard_count < 1) {
-    violations.CheckRange("targetShardCount", request.target_shard_count, 1,
-                          static_cast<int64_t>(ShardsMax(router_->catalog())));
+    violations.CheckRange(
+        "targetShardCount", request.target_shard_count, 1,
+        static_cast<int64_t>(ShardsMax(parts_.router->catalog())));
   }
-  if (!violations.empty()) return done(violations.ToStatus());
+  CO_RETURN_IF_ERROR(violations.ToStatus());
   const auto target = static_cast<uint32_t>(request.target_shard_count);
-  changes_->Change(
-      request.stream, timeout,
-      [this, target](const Stream& stream) {
-        return PlanCountOf(stream, target);
-      },
-      [target,
-       done = std::move(done)](absl::StatusOr<ChangedStream> changed) mutable {
-        if (!changed.ok()) return done(changed.status());
-        done(UpdateShardCountResponse{std::move(changed->before), target});
-      });
+  const auto plan = [&](const Stream& stream) {
+    return PlanCountOf(stream, target);
+  };
+  CO_ASSIGN_OR_RETURN(
+      ChangedStream changed,
+      co_await parts_.changes->Change(request.stream, plan, context));
+  co_return UpdateShardCountResponse{std::move(changed.before), target};
 }
 
 absl::StatusOr<v1::Command> ReshardOperations::PlanCountOf(
     const Stream& stream, uint32_t target) const {
   RETURN_IF_ERROR(
-      CheckMode(stream, StreamMode::kProvisioned, router_->account()));
+      CheckMode(stream, StreamMode::kProvisioned, parts_.router->account()));
   RETURN_IF_ERROR(CheckTarget(stream, target));
   // Shards that are there only on the way count too.
   RETURN_IF_ERROR(CheckShardLimit(
-      router_->catalog(), PeakShards(stream, target) - stream.open.size(),
-      router_->account()));
+      parts_.router->catalog(), PeakShards(stream, target) - stream.open.size(),
+      parts_.router->account()));
   v1::Command command;
   v1::UpdateShardCountCommand& update = *command.mutable_update_shard_count();
   update.set_stream_id(stream.id.value());
   update.set_target(target);
-  update.set_shards_open_max(ShardsMax(router_->catalog()));
+  update.set_shards_open_max(ShardsMax(parts_.router->catalog()));
   update.set_times_a_day_max(
-      rates_->DailyMax(stream, DailyChange::kShardCount));
+      parts_.rates->DailyMax(stream, DailyChange::kShardCount));
   return command;
 }
 

@@ -24,64 +24,59 @@ LabelOperations* ResourceOperations::LabelsOf(
   return IsOutletArn(kChannelKind, resource.arn) ? parts_.channels : nullptr;
 }
 
-void ResourceOperations::AddTags(const AddTagsRequest& request,
-                                 absl::Duration timeout,
-                                 StatusDone done) const {
+Task<absl::Status> ResourceOperations::AddTags(AddTagsRequest request,
+                                               RequestContext context) const {
   if (LabelOperations* const labels = LabelsOf(request.stream))
-    return labels->AddTags(request, timeout, std::move(done));
+    co_return co_await labels->AddTags(std::move(request), context);
   if (NamesConsumer(request.stream))
-    return parts_.consumers->AddTags(request, timeout, std::move(done));
-  parts_.settings->AddTags(request, timeout, std::move(done));
+    co_return co_await parts_.consumers->AddTags(std::move(request), context);
+  co_return co_await parts_.settings->AddTags(std::move(request), context);
 }
 
-void ResourceOperations::RemoveTags(const RemoveTagsRequest& request,
-                                    absl::Duration timeout,
-                                    StatusDone done) const {
+Task<absl::Status> ResourceOperations::RemoveTags(
+    RemoveTagsRequest request, RequestContext context) const {
   if (LabelOperations* const labels = LabelsOf(request.stream))
-    return labels->RemoveTags(request, timeout, std::move(done));
+    co_return co_await labels->RemoveTags(std::move(request), context);
   if (NamesConsumer(request.stream))
-    return parts_.consumers->RemoveTags(request, timeout, std::move(done));
-  parts_.settings->RemoveTags(request, timeout, std::move(done));
+    co_return co_await parts_.consumers->RemoveTags(std::move(request),
+                                                    context);
+  co_return co_await parts_.settings->RemoveTags(std::move(request), context);
 }
 
-void ResourceOperations::ListTags(const ListTagsRequest& request,
-                                  absl::Duration timeout,
-                                  Done<ListTagsResponse> done) const {
+Task<absl::StatusOr<ListTagsResponse>> ResourceOperations::ListTags(
+    ListTagsRequest request, RequestContext context) const {
   if (LabelOperations* const labels = LabelsOf(request.stream))
-    return labels->ListTags(request, timeout, std::move(done));
+    co_return co_await labels->ListTags(request, context);
   if (NamesConsumer(request.stream))
-    return parts_.consumers->ListTags(request, timeout, std::move(done));
-  parts_.settings->ListTags(request, timeout, std::move(done));
+    co_return co_await parts_.consumers->ListTags(request, context);
+  co_return co_await parts_.settings->ListTags(request, context);
 }
 
-void ResourceOperations::PutPolicy(const PutPolicyRequest& request,
-                                   absl::Duration timeout,
-                                   StatusDone done) const {
+Task<absl::Status> ResourceOperations::PutPolicy(PutPolicyRequest request,
+                                                 RequestContext context) const {
   if (LabelOperations* const labels = LabelsOf(request.resource))
-    return labels->PutPolicy(request, timeout, std::move(done));
+    co_return co_await labels->PutPolicy(request, context);
   if (NamesConsumer(request.resource))
-    return parts_.consumers->PutPolicy(request, timeout, std::move(done));
-  parts_.policies->Put(request, timeout, std::move(done));
+    co_return co_await parts_.consumers->PutPolicy(request, context);
+  co_return co_await parts_.policies->Put(request, context);
 }
 
-void ResourceOperations::GetPolicy(const StreamAddress& resource,
-                                   absl::Duration timeout,
-                                   Done<std::string> done) const {
+Task<absl::StatusOr<std::string>> ResourceOperations::GetPolicy(
+    StreamAddress resource, RequestContext context) const {
   if (LabelOperations* const labels = LabelsOf(resource))
-    return labels->GetPolicy(resource, timeout, std::move(done));
+    co_return co_await labels->GetPolicy(resource, context);
   if (NamesConsumer(resource))
-    return parts_.consumers->GetPolicy(resource, timeout, std::move(done));
-  parts_.policies->Get(resource, timeout, std::move(done));
+    co_return co_await parts_.consumers->GetPolicy(resource, context);
+  co_return co_await parts_.policies->Get(resource, context);
 }
 
-void ResourceOperations::DeletePolicy(const StreamAddress& resource,
-                                      absl::Duration timeout,
-                                      StatusDone done) const {
+Task<absl::Status> ResourceOperations::DeletePolicy(
+    StreamAddress resource, RequestContext context) const {
   if (LabelOperations* const labels = LabelsOf(resource))
-    return labels->DeletePolicy(resource, timeout, std::move(done));
+    co_return co_await labels->DeletePolicy(resource, context);
   if (NamesConsumer(resource))
-    return parts_.consumers->DeletePolicy(resource, timeout, std::move(done));
-  parts_.policies->Delete(resource, timeout, std::move(done));
+    co_return co_await parts_.consumers->DeletePolicy(resource, context);
+  co_return co_await parts_.policies->Delete(resource, context);
 }
 
 }  // namespace trireme

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <map>
-#include <memory>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "server/base/api/barriers.h"
+#include "server/base/api/replica_tasks.h"
+#include "server/base/api/when_all.h"
 #include "server/streams/reading/shard_extents.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
@@ -27,6 +27,16 @@ absl::Status WrongDirection(const Stream& stream, absl::Duration period,
                    comparison, " than existing retention period (",
                    absl::ToDoubleHours(stream.retention), " hours). Use ",
                    other, " API."));
+}
+
+absl::Status CheckIncrease(const Stream& stream, absl::Duration period) {
+  if (period >= stream.retention) return absl::OkStatus();
+  return WrongDirection(stream, period, "shorter", "DecreaseRetentionPeriod");
+}
+
+absl::Status CheckDecrease(const Stream& stream, absl::Duration period) {
+  if (period <= stream.retention) return absl::OkStatus();
+  return WrongDirection(stream, period, "longer", "IncreaseRetentionPeriod");
 }
 
 absl::Status CheckUpdate(const UpdateRetentionRequest& request) {
@@ -94,176 +104,109 @@ absl::Status CheckRetentionHours(int32_t hours) {
   return absl::OkStatus();
 }
 
-void RetentionOperations::Increase(const RetentionPeriodRequest& request,
-                                   absl::Duration timeout, StatusDone done) {
-  meter_->Run(Operation::kIncreaseStreamRetentionPeriod,
-              meter_->NameOf(request.stream), this,
-              &RetentionOperations::IncreaseNow, request, timeout,
-              std::move(done));
+Task<absl::Status> RetentionOperations::Increase(RetentionPeriodRequest request,
+                                                 RequestContext context) {
+  CO_RETURN_IF_ERROR(co_await parts_.meter->Enter(
+      Operation::kIncreaseStreamRetentionPeriod, request.stream, context));
+  co_return co_await Change(request, CheckIncrease, context);
 }
 
-void RetentionOperations::IncreaseNow(const RetentionPeriodRequest& request,
-                                      absl::Duration timeout, StatusDone done) {
-  Change(
-      request, timeout,
-      [](const Stream& stream, absl::Duration period) {
-        if (period >= stream.retention) return absl::OkStatus();
-        return WrongDirection(stream, period, "shorter",
-                              "DecreaseRetentionPeriod");
-      },
-      std::move(done));
+Task<absl::Status> RetentionOperations::Decrease(RetentionPeriodRequest request,
+                                                 RequestContext context) {
+  CO_RETURN_IF_ERROR(co_await parts_.meter->Enter(
+      Operation::kDecreaseStreamRetentionPeriod, request.stream, context));
+  co_return co_await Change(request, CheckDecrease, context);
 }
 
-void RetentionOperations::Decrease(const RetentionPeriodRequest& request,
-                                   absl::Duration timeout, StatusDone done) {
-  meter_->Run(Operation::kDecreaseStreamRetentionPeriod,
-              meter_->NameOf(request.stream), this,
-              &RetentionOperations::DecreaseNow, request, timeout,
-              std::move(done));
+Task<absl::Status> RetentionOperations::Change(RetentionPeriodRequest request,
+                                               CheckDirection check_direction,
+                                               RequestContext context) {
+  CO_RETURN_IF_ERROR(CheckRetentionHours(request.retention_period_hours));
+  const auto hours = static_cast<uint32_t>(request.retention_period_hours);
+  const auto plan = [&](const Stream& stream) -> absl::StatusOr<v1::Command> {
+    RETURN_IF_ERROR(check_direction(stream, absl::Hours(hours)));
+    v1::Command command;
+    v1::UpdateRetentionCommand& update = *command.mutable_update_retention();
+    update.set_stream_id(stream.id.value());
+    update.set_retention_hours(hours);
+    return command;
+  };
+  co_return co_await parts_.changes->Apply(request.stream, plan, context);
 }
 
-void RetentionOperations::DecreaseNow(const RetentionPeriodRequest& request,
-                                      absl::Duration timeout, StatusDone done) {
-  Change(
-      request, timeout,
-      [](const Stream& stream, absl::Duration period) {
-        if (period <= stream.retention) return absl::OkStatus();
-        return WrongDirection(stream, period, "longer",
-                              "IncreaseRetentionPeriod");
-      },
-      std::move(done));
+Task<absl::Status> RetentionOperations::Update(UpdateRetentionRequest request,
+                                               RequestContext context) {
+  CO_RETURN_IF_ERROR(CheckUpdate(request));
+  const auto plan = [&](const Stream& stream) {
+    v1::Command command;
+    v1::UpdateRetentionCommand& update = *command.mutable_update_retention();
+    update.set_stream_id(stream.id.value());
+    if (request.period) WriteRetention(*request.period, &update);
+    if (request.size_limit_bytes)
+      update.set_size_limit_bytes(*request.size_limit_bytes);
+    if (request.rejects_when_full)
+      update.set_rejects_when_full(*request.rejects_when_full);
+    return command;
+  };
+  co_return co_await parts_.changes->Apply(request.stream, plan, context);
 }
 
-void RetentionOperations::Change(const RetentionPeriodRequest& request,
-                                 absl::Duration timeout,
-                                 CheckDirection check_direction,
-                                 StatusDone done) {
-  absl::Status checked = CheckRetentionHours(request.retention_period_hours);
-  if (!checked.ok()) return done(std::move(checked));
-  changes_->Apply(
-      request.stream, timeout,
-      [hours = static_cast<uint32_t>(request.retention_period_hours),
-       check_direction](const Stream& stream) -> absl::StatusOr<v1::Command> {
-        RETURN_IF_ERROR(check_direction(stream, absl::Hours(hours)));
-        v1::Command command;
-        v1::UpdateRetentionCommand& update =
-            *command.mutable_update_retention();
-        update.set_stream_id(stream.id.value());
-        update.set_retention_hours(hours);
-        return command;
-      },
-      std::move(done));
-}
+Task<absl::StatusOr<absl::Time>> RetentionOperations::Trim(
+    TrimStreamRequest request, RequestContext context) {
+  const absl::Time now = parts_.clock->WallNow();
+  CO_ASSIGN_OR_RETURN(const StreamRef ref,
+                      ResolveStream(request.stream, parts_.router->account()));
+  CO_RETURN_IF_ERROR(CheckTrimTime(request.before, now));
+  CO_ASSIGN_OR_RETURN(const StreamPtr stream,
+                      co_await parts_.router->FindFresh(ref, context));
+  CO_ASSIGN_OR_RETURN(
+      const absl::Time before,
+      co_await FenceGroups(std::min(request.before, now), context));
 
-void RetentionOperations::Update(const UpdateRetentionRequest& request,
-                                 absl::Duration timeout, StatusDone done) {
-  absl::Status checked = CheckUpdate(request);
-  if (!checked.ok()) return done(std::move(checked));
   v1::Command command;
-  v1::UpdateRetentionCommand& update = *command.mutable_update_retention();
-  if (request.period) WriteRetention(*request.period, &update);
-  if (request.size_limit_bytes)
-    update.set_size_limit_bytes(*request.size_limit_bytes);
-  if (request.rejects_when_full)
-    update.set_rejects_when_full(*request.rejects_when_full);
-  changes_->Apply(
-      request.stream, timeout,
-      [command](const Stream& stream) mutable -> absl::StatusOr<v1::Command> {
-        command.mutable_update_retention()->set_stream_id(stream.id.value());
-        return command;
-      },
-      std::move(done));
-}
+  v1::TrimStreamCommand& trim = *command.mutable_trim_stream();
+  trim.set_stream_id(stream->id.value());
+  trim.set_before_ms(absl::ToUnixMillis(before));
+  trim.set_size_limit_bytes(request.size_limit_bytes);
+  const ProposalOutcome outcome = co_await ProposeCommand(
+      parts_.replicas, kMetaGroup, std::move(command), context);
+  if (ReasonOf(outcome.status) == ErrorReason::kResourceNotFound)
+    co_return StreamNotFound(stream->name, parts_.router->account());
+  CO_RETURN_IF_ERROR(outcome.status);
 
-void RetentionOperations::Trim(const TrimStreamRequest& request,
-                               absl::Duration timeout, Done<absl::Time> done) {
-  const absl::Time now = clock_->WallNow();
-  const absl::StatusOr<StreamRef> ref =
-      ResolveStream(request.stream, router_->account());
-  absl::Status checked = ref.status();
-  checked.Update(CheckTrimTime(request.before, now));
-  if (!checked.ok()) return done(std::move(checked));
-  const absl::Duration deadline = clock_->MonotonicNow() + timeout;
-  router_->FindFresh(
-      *ref, timeout,
-      [this, deadline, before = std::min(request.before, now),
-       limit = request.size_limit_bytes,
-       done = std::move(done)](absl::StatusOr<StreamPtr> stream) mutable {
-        if (!stream.ok()) return done(stream.status());
-        FenceGroups(before, deadline - clock_->MonotonicNow(),
-                    [this, deadline, limit, stream = *std::move(stream),
-                     done = std::move(done)](
-                        const absl::StatusOr<absl::Time>& fenced) mutable {
-                      if (!fenced.ok()) return done(fenced.status());
-                      CommitTrim(stream, *fenced, limit, deadline,
-                                 std::move(done));
-                    });
-      });
+  CO_ASSIGN_OR_RETURN(const StreamPtr trimmed,
+                      co_await parts_.router->FindFresh(stream->id, context));
+  CO_RETURN_IF_ERROR(co_await TrimLogs(*trimmed, context));
+  co_return before;
 }
 
 // Stamps never decrease within a group, so one entry in each sets a floor. All
 // groups get one, because a shard can move to any of them.
-void RetentionOperations::FenceGroups(absl::Time time, absl::Duration timeout,
-                                      Done<absl::Time> done) {
-  const Cells cells = router_->catalog().cells();
-  std::vector<GroupId> groups;
-  for (uint32_t number = 1; number < cells.group_count(); ++number) {
-    if (!cells.IsRemoved(GroupId(number))) groups.emplace_back(number);
-  }
-  // Each callback has an element of its own.
-  const auto stamps_ms = std::make_shared<std::vector<int64_t>>(groups.size());
-  const auto count =
-      AfterAll(groups.size(), [time, stamps_ms, done = std::move(done)](
-                                  const absl::Status& status) mutable {
-        if (!status.ok()) return done(status);
-        done(absl::FromUnixMillis(
-            std::min(absl::ToUnixMillis(time), std::ranges::min(*stamps_ms))));
-      });
+Task<absl::StatusOr<absl::Time>> RetentionOperations::FenceGroups(
+    absl::Time time, RequestContext context) {
   v1::Command changes_nothing;
   changes_nothing.mutable_set_retention();
-  for (size_t i = 0; i < groups.size(); ++i) {
-    replicas_->Propose(ProposalOfCommand(
-        groups[i], changes_nothing.SerializeAsString(), timeout,
-        [stamps_ms, i, count](const ProposalOutcome& outcome) {
-          (*stamps_ms)[i] = outcome.stamp_ms;
-          count(outcome.status);
-        }));
+  const Cells cells = parts_.router->catalog().cells();
+  std::vector<Task<ProposalOutcome>> fences;
+  for (uint32_t number = 1; number < cells.group_count(); ++number) {
+    const GroupId group(number);
+    if (cells.IsRemoved(group)) continue;
+    fences.push_back(
+        ProposeCommand(parts_.replicas, group, changes_nothing, context));
   }
+  const std::vector<ProposalOutcome> outcomes =
+      co_await WhenAll(std::move(fences));
+  int64_t time_ms = absl::ToUnixMillis(time);
+  for (const ProposalOutcome& outcome : outcomes) {
+    CO_RETURN_IF_ERROR(outcome.status);
+    time_ms = std::min(time_ms, outcome.stamp_ms);
+  }
+  co_return absl::FromUnixMillis(time_ms);
 }
 
-void RetentionOperations::CommitTrim(const StreamPtr& stream, absl::Time before,
-                                     uint64_t size_limit_bytes,
-                                     absl::Duration deadline,
-                                     Done<absl::Time> done) {
-  v1::Command command;
-  command.mutable_trim_stream()->set_stream_id(stream->id.value());
-  command.mutable_trim_stream()->set_before_ms(absl::ToUnixMillis(before));
-  command.mutable_trim_stream()->set_size_limit_bytes(size_limit_bytes);
-  replicas_->Propose(ProposalOfCommand(
-      kMetaGroup, command.SerializeAsString(),
-      deadline - clock_->MonotonicNow(),
-      [this, stream, before, deadline,
-       done = std::move(done)](const ProposalOutcome& outcome) mutable {
-        if (ReasonOf(outcome.status) == ErrorReason::kResourceNotFound)
-          return done(StreamNotFound(stream->name, router_->account()));
-        if (!outcome.status.ok()) return done(outcome.status);
-        router_->FindFresh(
-            stream->id, deadline - clock_->MonotonicNow(),
-            [this, before, deadline, done = std::move(done)](
-                const absl::StatusOr<StreamPtr>& trimmed) mutable {
-              if (!trimmed.ok()) return done(trimmed.status());
-              TrimLogs(**trimmed, deadline - clock_->MonotonicNow(),
-                       [before, done = std::move(done)](
-                           const absl::Status& status) mutable {
-                         status.ok() ? done(before) : done(status);
-                       });
-            });
-      }));
-}
-
-void RetentionOperations::TrimLogs(const Stream& stream, absl::Duration timeout,
-                                   StatusDone done) {
-  if (!gate_->HasReached(kHorizonFormatLevel)) return done(absl::OkStatus());
+Task<absl::Status> RetentionOperations::TrimLogs(const Stream& stream,
+                                                 RequestContext context) {
+  if (!parts_.gate->HasReached(kHorizonFormatLevel)) co_return absl::OkStatus();
   std::map<GroupId, v1::Command> commands;
   for (const LogPlace& place : LogsOf(stream)) {
     v1::TrimLogsCommand& trim = *commands[place.group].mutable_trim_logs();
@@ -271,12 +214,15 @@ void RetentionOperations::TrimLogs(const Stream& stream, absl::Duration timeout,
     trim.set_before_ms(stream.trimmed_until_ms);
     trim.add_logs(place.log.shard.value());
   }
-  const auto count = AfterAll(commands.size(), std::move(done));
-  for (const auto& [group, command] : commands) {
-    replicas_->Propose(ProposalOfCommand(
-        group, command.SerializeAsString(), timeout,
-        [count](const ProposalOutcome& outcome) { count(outcome.status); }));
-  }
+  std::vector<Task<ProposalOutcome>> trims;
+  trims.reserve(commands.size());
+  for (const auto& [group, command] : commands)
+    trims.push_back(ProposeCommand(parts_.replicas, group, command, context));
+  const std::vector<ProposalOutcome> outcomes =
+      co_await WhenAll(std::move(trims));
+  for (const ProposalOutcome& outcome : outcomes)
+    CO_RETURN_IF_ERROR(outcome.status);
+  co_return absl::OkStatus();
 }
 
 }  // namespace trireme

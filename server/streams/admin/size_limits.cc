@@ -68,13 +68,9 @@ std::optional<absl::Status> SizeLimits::CheckPut(const Stream& stream) const {
       kSizeRoundPeriod);
 }
 
-void SizeLimits::MeasureFirst(StreamPtr stream,
-                              absl::AnyInvocable<void()> done) {
-  parts_.pool->Schedule(
-      [this, stream = std::move(stream), done = std::move(done)]() mutable {
-        if (!CheckPut(*stream).has_value()) Measure({stream});
-        done();
-      });
+Task<> SizeLimits::MeasureFirst(StreamPtr stream) {
+  co_await parts_.pool->Enter();
+  if (!CheckPut(*stream).has_value()) Measure({stream});
 }
 
 std::optional<uint64_t> SizeLimits::SizeOf(StreamId stream) const {
@@ -247,15 +243,10 @@ absl::Status SizeLimits::DropOldest(const Stream& stream) {
   const std::optional<int64_t> cut_ms = FindCut(stream);
   if (!cut_ms.has_value()) return absl::OkStatus();
   const std::string id = StreamIdToString(stream.id);
-  return Await<absl::Status>([&](auto done) {
-    parts_.retention->Trim(
-        {{.id = id}, absl::FromUnixMillis(*cut_ms), stream.size_limit_bytes},
-        kSizeCallTimeout,
-        [done = std::move(done)](
-            const absl::StatusOr<absl::Time>& before) mutable {
-          done(before.status());
-        });
-  });
+  const TrimStreamRequest request{
+      {.id = id}, absl::FromUnixMillis(*cut_ms), stream.size_limit_bytes};
+  const RequestContext context(parts_.clock, kSizeCallTimeout);
+  return Await(parts_.retention->Trim(request, context)).status();
 }
 
 }  // namespace trireme

@@ -1,11 +1,14 @@
 #include "server/streams/admin/stream_operations.h"
 
 #include <algorithm>
+#include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "server/base/api/page_size.h"
+#include "server/base/api/replica_tasks.h"
 #include "server/base/api/shard_limit.h"
 #include "server/base/api/tags.h"
 #include "server/base/limits/limits.h"
@@ -52,39 +55,59 @@ bool PageOfShards(const Stream& stream, uint32_t first,
   return false;
 }
 
-}  // namespace
-
-void StreamOperations::CreateStream(const CreateStreamRequest& request,
-                                    absl::Duration timeout, StatusDone done) {
-  meter_->Run(Operation::kCreateStream, "", this,
-              &StreamOperations::CreateStreamNow, request, timeout,
-              std::move(done));
+int RecordKibOf(const CreateStreamRequest& request) {
+  return request.max_record_size_in_kib == 0 ? kStreamRecordKibMaxLow
+                                             : request.max_record_size_in_kib;
 }
 
-void StreamOperations::CreateStreamNow(const CreateStreamRequest& request,
-                                       absl::Duration timeout,
-                                       StatusDone done) {
-  const bool on_demand = request.mode == StreamMode::kOnDemand;
+}  // namespace
+
+Task<absl::Status> StreamOperations::CreateStream(CreateStreamRequest request,
+                                                  RequestContext context) {
+  CO_RETURN_IF_ERROR(
+      co_await parts_.meter->Enter(Operation::kCreateStream, context));
+  CO_RETURN_IF_ERROR(CheckCreation(request));
+  v1::Command command = PlanCreation(request);
+  const v1::CreateStreamCommand& create = command.create_stream();
+  CO_RETURN_IF_ERROR(co_await parts_.router->Refresh(context));
+  CO_RETURN_IF_ERROR(CheckRoomFor(create.name(), create.shard_count()));
+  if (request.warm_mibps.has_value() && request.mode == StreamMode::kOnDemand) {
+    CO_RETURN_IF_ERROR(
+        CheckCommitment(parts_.router->catalog(), parts_.clock->WallNow()));
+  }
+  CO_RETURN_IF_ERROR(co_await parts_.upgrade->FinishIfPossible(context));
+  if (!create.key_id().empty()) {
+    CO_RETURN_IF_ERROR(parts_.gate->Check("create an encrypted stream",
+                                          kEncryptedCreationFormatLevel));
+    CO_RETURN_IF_ERROR(parts_.keys->CheckCanEncrypt());
+  }
+  const ProposalOutcome outcome = co_await ProposeCommand(
+      parts_.replicas, kMetaGroup, std::move(command), context);
+  co_return outcome.status;
+}
+
+absl::Status StreamOperations::CheckCreation(
+    const CreateStreamRequest& request) const {
   Violations violations;
   violations.CheckResourceName("streamName", request.stream_name);
-  if (request.shard_count < 1 && !on_demand) {
-    violations.CheckRange("shardCount", request.shard_count, 1,
-                          static_cast<int64_t>(ShardsMax(router_->catalog())));
+  if (request.shard_count < 1 && request.mode != StreamMode::kOnDemand) {
+    violations.CheckRange(
+        "shardCount", request.shard_count, 1,
+        static_cast<int64_t>(ShardsMax(parts_.router->catalog())));
   }
-  const int record_kib = request.max_record_size_in_kib == 0
-                             ? kStreamRecordKibMaxLow
-                             : request.max_record_size_in_kib;
-  violations.CheckRange("maxRecordSizeInKiB", record_kib,
+  violations.CheckRange("maxRecordSizeInKiB", RecordKibOf(request),
                         kStreamRecordKibMaxLow, kStreamRecordKibMaxHigh);
   if (!request.tags.empty()) CheckTags(request.tags, &violations);
   CheckWarmThroughput(request.warm_mibps, &violations);
-  if (!violations.empty()) return done(violations.ToStatus());
-  absl::Status tagged = CheckTagTexts(request.tags);
-  tagged.Update(CheckTagCount(request.tags.size(), "stream",
-                              request.stream_name, router_->account()));
-  if (!tagged.ok()) return done(std::move(tagged));
+  RETURN_IF_ERROR(violations.ToStatus());
+  RETURN_IF_ERROR(CheckTagTexts(request.tags));
+  return CheckTagCount(request.tags.size(), "stream", request.stream_name,
+                       parts_.router->account());
+}
 
-  const uint32_t shard_count = on_demand
+v1::Command StreamOperations::PlanCreation(
+    const CreateStreamRequest& request) const {
+  const uint32_t shard_count = request.mode == StreamMode::kOnDemand
                                    ? kOnDemandShardsAtFirst
                                    : static_cast<uint32_t>(request.shard_count);
   v1::Command command;
@@ -92,9 +115,10 @@ void StreamOperations::CreateStreamNow(const CreateStreamRequest& request,
   create.set_name(std::string(request.stream_name));
   create.set_shard_count(shard_count);
   create.set_retention_hours(kRetentionHoursDefault);
-  create.set_record_bytes_max(static_cast<uint64_t>(record_kib) * 1024);
+  create.set_record_bytes_max(static_cast<uint64_t>(RecordKibOf(request)) *
+                              1024);
   create.set_streams_creating_max(kStreamsCreatingMax);
-  create.set_shards_open_max(ShardsMax(router_->catalog()));
+  create.set_shards_open_max(ShardsMax(parts_.router->catalog()));
   AppendTags(request.tags, create.mutable_tags());
   create.set_mode(static_cast<uint32_t>(request.mode));
   create.set_distribution(static_cast<uint32_t>(request.distribution));
@@ -102,50 +126,21 @@ void StreamOperations::CreateStreamNow(const CreateStreamRequest& request,
     create.set_warm_mibps(static_cast<uint32_t>(*request.warm_mibps));
   }
   create.set_on_demand_streams_max(kOnDemandStreamsMax);
-  create.set_shards_together(shards_together_);
+  create.set_shards_together(parts_.shards_together);
   // The first put waits for the stream's data key.
-  if (request.encrypts || encrypts_new_streams_) {
+  if (request.encrypts || parts_.encrypts_new_streams) {
     create.set_key_id(std::string(kDefaultKmsKeyId));
-    create.set_compresses(keys_->compresses_by_default());
+    create.set_compresses(parts_.keys->compresses_by_default());
   }
-  const absl::Duration deadline = clock_->MonotonicNow() + timeout;
-  router_->Refresh(
-      timeout, [this, name = create.name(), shard_count, deadline,
-                is_warm = request.warm_mibps.has_value() && on_demand, command,
-                done = std::move(done)](absl::Status status) mutable {
-        if (status.ok()) status = CheckRoomFor(name, shard_count);
-        if (status.ok() && is_warm) {
-          status = CheckCommitment(router_->catalog(), clock_->WallNow());
-        }
-        if (!status.ok()) return done(std::move(status));
-        ProposeCreation(std::move(command), deadline, std::move(done));
-      });
-}
-
-void StreamOperations::ProposeCreation(v1::Command command,
-                                       absl::Duration deadline,
-                                       StatusDone done) {
-  upgrade_->FinishIfPossible(
-      deadline - clock_->MonotonicNow(),
-      [this, command = std::move(command), deadline,
-       done = std::move(done)](absl::Status status) mutable {
-        if (status.ok() && !command.create_stream().key_id().empty()) {
-          status = gate_->Check("create an encrypted stream",
-                                kEncryptedCreationFormatLevel);
-          status.Update(keys_->CheckCanEncrypt());
-        }
-        if (!status.ok()) return done(std::move(status));
-        ProposeToMeta(command.SerializeAsString(),
-                      deadline - clock_->MonotonicNow(), std::move(done));
-      });
+  return command;
 }
 
 // The limits of the cluster, in the service's words. Creations at the same time
 // meet them where they are applied (storage/catalog/catalog_commands.cc).
 absl::Status StreamOperations::CheckRoomFor(const std::string& name,
                                             uint32_t shard_count) {
-  const Account& account = router_->account();
-  const Catalog& catalog = router_->catalog();
+  const Account& account = parts_.router->account();
+  const Catalog& catalog = parts_.router->catalog();
   if (catalog.Find(name) != nullptr) {
     return MakeError(ErrorReason::kResourceInUse,
                      absl::StrCat("Stream ", name, " under account ",
@@ -167,67 +162,46 @@ absl::Status StreamOperations::CheckRoomFor(const std::string& name,
   return CheckShardLimit(catalog, shard_count, account);
 }
 
-void StreamOperations::DeleteStream(const DeleteStreamRequest& request,
-                                    absl::Duration timeout, StatusDone done) {
-  meter_->Run(Operation::kDeleteStream, meter_->NameOf(request.stream), timeout,
-              std::move(done),
-              [this, request](absl::Duration left, StatusDone reply) {
-                outlets_->CheckIsUnread(
-                    request.stream, left,
-                    [this, request, left,
-                     reply = std::move(reply)](absl::Status unread) mutable {
-                      if (!unread.ok()) return reply(std::move(unread));
-                      DeleteStreamNow(request, left, std::move(reply));
-                    });
-              });
-}
-
-void StreamOperations::DeleteStreamNow(const DeleteStreamRequest& request,
-                                       absl::Duration timeout,
-                                       StatusDone done) {
-  const absl::StatusOr<StreamRef> ref =
-      ResolveStream(request.stream, router_->account());
-  if (!ref.ok()) return done(ref.status());
-  if (!ref->id.has_value()) {
-    return DeleteNamed(std::string(ref->name), StreamId(),
-                       request.enforce_consumer_deletion, timeout,
-                       std::move(done));
+Task<absl::Status> StreamOperations::DeleteStream(DeleteStreamRequest request,
+                                                  RequestContext context) {
+  CO_RETURN_IF_ERROR(co_await parts_.meter->Enter(Operation::kDeleteStream,
+                                                  request.stream, context));
+  CO_RETURN_IF_ERROR(
+      co_await parts_.outlets->CheckIsUnread(request.stream, context));
+  CO_ASSIGN_OR_RETURN(const StreamRef ref,
+                      ResolveStream(request.stream, parts_.router->account()));
+  const bool enforce = request.enforce_consumer_deletion;
+  if (!ref.id.has_value()) {
+    co_return co_await DeleteNamed(std::string(ref.name), StreamId(), enforce,
+                                   context);
   }
-  const absl::Duration deadline = clock_->MonotonicNow() + timeout;
-  router_->FindFresh(
-      *ref, timeout,
-      [this, deadline, enforce = request.enforce_consumer_deletion,
-       done = std::move(done)](absl::StatusOr<StreamPtr> found) mutable {
-        if (!found.ok()) return done(found.status());
-        DeleteNamed((*found)->name, (*found)->id, enforce,
-                    deadline - clock_->MonotonicNow(), std::move(done));
-      });
+  CO_ASSIGN_OR_RETURN(const StreamPtr stream,
+                      co_await parts_.router->FindFresh(ref, context));
+  co_return co_await DeleteNamed(stream->name, stream->id, enforce, context);
 }
 
 // Whatever stream has the name then, unless `id` says which one.
-void StreamOperations::DeleteNamed(const std::string& name, StreamId id,
-                                   bool enforce_consumer_deletion,
-                                   absl::Duration timeout, StatusDone done) {
+Task<absl::Status> StreamOperations::DeleteNamed(std::string name, StreamId id,
+                                                 bool enforce_consumer_deletion,
+                                                 RequestContext context) {
   v1::Command command;
   v1::DeleteStreamCommand& deletion = *command.mutable_delete_stream();
   deletion.set_name(name);
   deletion.set_stream_id(id.value());
   deletion.set_enforce_consumer_deletion(enforce_consumer_deletion);
-  ProposeToMeta(
-      command.SerializeAsString(), timeout,
-      [this, name, done = std::move(done)](absl::Status status) mutable {
-        done(InOurWords(std::move(status), name));
-      });
+  const ProposalOutcome outcome = co_await ProposeCommand(
+      parts_.replicas, kMetaGroup, std::move(command), context);
+  co_return InOurWords(outcome.status, name);
 }
 
 // Why a deletion was refused, in the words that all operations use.
 absl::Status StreamOperations::InOurWords(absl::Status refused,
                                           absl::string_view name) const {
-  const Account& account = router_->account();
+  const Account& account = parts_.router->account();
   if (ReasonOf(refused) == ErrorReason::kResourceNotFound) {
     return StreamNotFound(name, account);
   }
-  const StreamPtr stream = router_->catalog().Find(name);
+  const StreamPtr stream = parts_.router->catalog().Find(name);
   if (ReasonOf(refused) != ErrorReason::kResourceInUse || stream == nullptr) {
     return refused;
   }
@@ -242,212 +216,145 @@ absl::Status StreamOperations::InOurWords(absl::Status refused,
           "EnforceConsumerDeletion."));
 }
 
-void StreamOperations::ProposeToMeta(std::string command,
-                                     absl::Duration timeout, StatusDone done) {
-  replicas_->Propose(ProposalOfCommand(
-      kMetaGroup, std::move(command), timeout,
-      [done = std::move(done)](ProposalOutcome outcome) mutable {
-        done(std::move(outcome.status));
-      }));
+Task<absl::StatusOr<DescribeStreamResponse>> StreamOperations::DescribeStream(
+    DescribeStreamRequest request, RequestContext context) {
+  CO_RETURN_IF_ERROR(co_await parts_.meter->Enter(Operation::kDescribeStream,
+                                                  request.stream, context));
+  CO_ASSIGN_OR_RETURN(const StreamRef ref,
+                      ResolveStream(request.stream, parts_.router->account()));
+  CO_ASSIGN_OR_RETURN(const size_t page,
+                      PageSize("limit", request.limit, kDescribeStreamPage));
+  CO_ASSIGN_OR_RETURN(const uint32_t first,
+                      FirstIndexAfter("exclusiveStartShardId",
+                                      request.exclusive_start_shard_id));
+  DescribeStreamResponse response;
+  CO_ASSIGN_OR_RETURN(response.stream,
+                      co_await parts_.settled->Find(ref, context));
+  if (response.stream->status != StreamStatus::kCreating) {
+    response.has_more_shards =
+        PageOfShards(*response.stream, first, ShardWindow(), page,
+                     parts_.clock->ExpiryNow(), &response.shards);
+  }
+  co_return response;
 }
 
-void StreamOperations::DescribeStream(const DescribeStreamRequest& request,
-                                      absl::Duration timeout,
-                                      Done<DescribeStreamResponse> done) {
-  meter_->Run(Operation::kDescribeStream, meter_->NameOf(request.stream), this,
-              &StreamOperations::DescribeStreamNow, request, timeout,
-              std::move(done));
+Task<absl::StatusOr<StreamPtr>> StreamOperations::DescribeStreamSummary(
+    StreamAddress stream, RequestContext context) {
+  CO_RETURN_IF_ERROR(co_await parts_.meter->Enter(
+      Operation::kDescribeStreamSummary, stream, context));
+  CO_ASSIGN_OR_RETURN(const StreamRef ref,
+                      ResolveStream(stream, parts_.router->account()));
+  co_return co_await parts_.settled->Find(ref, context);
 }
 
-void StreamOperations::DescribeStreamNow(const DescribeStreamRequest& request,
-                                         absl::Duration timeout,
-                                         Done<DescribeStreamResponse> done) {
-  const absl::StatusOr<StreamRef> ref =
-      ResolveStream(request.stream, router_->account());
-  if (!ref.ok()) return done(ref.status());
-  const absl::StatusOr<size_t> page =
-      PageSize("limit", request.limit, kDescribeStreamPage);
-  if (!page.ok()) return done(page.status());
-  const absl::StatusOr<uint32_t> first = FirstIndexAfter(
-      "exclusiveStartShardId", request.exclusive_start_shard_id);
-  if (!first.ok()) return done(first.status());
-
-  settled_->Find(*ref, timeout,
-                 [this, page = *page, first = *first, done = std::move(done)](
-                     absl::StatusOr<StreamPtr> stream) mutable {
-                   if (!stream.ok()) return done(stream.status());
-                   DescribeStreamResponse response;
-                   response.stream = *std::move(stream);
-                   if (response.stream->status != StreamStatus::kCreating) {
-                     response.has_more_shards = PageOfShards(
-                         *response.stream, first, ShardWindow(), page,
-                         clock_->ExpiryNow(), &response.shards);
-                   }
-                   done(std::move(response));
-                 });
-}
-
-void StreamOperations::DescribeStreamSummary(const StreamAddress& stream,
-                                             absl::Duration timeout,
-                                             Done<StreamPtr> done) {
-  meter_->Run(Operation::kDescribeStreamSummary, meter_->NameOf(stream), this,
-              &StreamOperations::DescribeStreamSummaryNow, stream, timeout,
-              std::move(done));
-}
-
-void StreamOperations::DescribeStreamSummaryNow(const StreamAddress& stream,
-                                                absl::Duration timeout,
-                                                Done<StreamPtr> done) {
-  const absl::StatusOr<StreamRef> ref =
-      ResolveStream(stream, router_->account());
-  if (!ref.ok()) return done(ref.status());
-  settled_->Find(*ref, timeout, std::move(done));
-}
-
-void StreamOperations::ListStreams(const ListStreamsRequest& request,
-                                   absl::Duration timeout,
-                                   Done<ListStreamsResponse> done) {
-  meter_->Run(Operation::kListStreams, "", this,
-              &StreamOperations::ListStreamsNow, request, timeout,
-              std::move(done));
-}
-
-void StreamOperations::ListStreamsNow(const ListStreamsRequest& request,
-                                      absl::Duration timeout,
-                                      Done<ListStreamsResponse> done) {
-  const absl::StatusOr<size_t> page =
-      PageSize("limit", request.limit, kListStreamsPage);
-  if (!page.ok()) return done(page.status());
+Task<absl::StatusOr<ListStreamsResponse>> StreamOperations::ListStreams(
+    ListStreamsRequest request, RequestContext context) {
+  CO_RETURN_IF_ERROR(
+      co_await parts_.meter->Enter(Operation::kListStreams, context));
+  CO_ASSIGN_OR_RETURN(const size_t page,
+                      PageSize("limit", request.limit, kListStreamsPage));
   std::string after(request.exclusive_start_stream_name);
   if (!request.next_token.empty()) {
-    absl::StatusOr<ListPosition> position =
-        DecodeNextToken(*signer_, ListOperation::kListStreams,
-                        request.next_token, clock_->WallNow());
-    if (!position.ok()) return done(position.status());
-    after = std::move(position->name);
+    CO_ASSIGN_OR_RETURN(
+        ListPosition position,
+        DecodeNextToken(*parts_.signer, ListOperation::kListStreams,
+                        request.next_token, parts_.clock->WallNow()));
+    after = std::move(position.name);
   } else if (!after.empty()) {
     Violations violations;
     violations.CheckResourceName("exclusiveStartStreamName", after);
-    if (!violations.empty()) return done(violations.ToStatus());
+    CO_RETURN_IF_ERROR(violations.ToStatus());
   }
-  router_->Refresh(timeout,
-                   [this, after = std::move(after), page = *page,
-                    done = std::move(done)](absl::Status status) mutable {
-                     if (!status.ok()) return done(std::move(status));
-                     done(ListFrom(after, page));
-                   });
+  CO_RETURN_IF_ERROR(co_await parts_.router->Refresh(context));
+  co_return ListFrom(after, page);
 }
 
 absl::StatusOr<ListStreamsResponse> StreamOperations::ListFrom(
     absl::string_view after, size_t limit) {
   ListStreamsResponse response;
   // One more than shown tells whether there are more.
-  response.streams = router_->catalog().List(after, limit + 1);
+  response.streams = parts_.router->catalog().List(after, limit + 1);
   response.has_more_streams = response.streams.size() > limit;
   if (response.has_more_streams) {
     response.streams.resize(limit);
     ListPosition last;
     last.name = response.streams.back()->name;
-    response.next_token = EncodeNextToken(*signer_, ListOperation::kListStreams,
-                                          last, clock_->WallNow());
+    response.next_token =
+        EncodeNextToken(*parts_.signer, ListOperation::kListStreams, last,
+                        parts_.clock->WallNow());
   }
   return response;
 }
 
-void StreamOperations::ListShards(const ListShardsRequest& request,
-                                  absl::Duration timeout,
-                                  Done<ListShardsResponse> done) {
-  meter_->Run(Operation::kListShards, meter_->NameOf(request.stream), this,
-              &StreamOperations::ListShardsNow, request, timeout,
-              std::move(done));
-}
-
-void StreamOperations::ListShardsNow(const ListShardsRequest& request,
-                                     absl::Duration timeout,
-                                     Done<ListShardsResponse> done) {
-  const absl::StatusOr<size_t> page =
-      PageSize("maxResults", request.max_results, kListShardsPage);
-  if (!page.ok()) return done(page.status());
+Task<absl::StatusOr<ListShardsResponse>> StreamOperations::ListShards(
+    ListShardsRequest request, RequestContext context) {
+  CO_RETURN_IF_ERROR(co_await parts_.meter->Enter(Operation::kListShards,
+                                                  request.stream, context));
+  CO_ASSIGN_OR_RETURN(
+      const size_t page,
+      PageSize("maxResults", request.max_results, kListShardsPage));
   const bool has_name = !request.stream.name.empty() ||
                         !request.stream.arn.empty() ||
                         !request.stream.id.empty();
-  if (!has_name && request.next_token.empty()) {
-    return done(
-        MakeError(ErrorReason::kInvalidArgument,
-                  "Either NextToken or StreamName should be provided."));
+  if (request.next_token.empty()) {
+    if (has_name) co_return co_await ListFirstShards(request, page, context);
+    co_return MakeError(ErrorReason::kInvalidArgument,
+                        "Either NextToken or StreamName should be provided.");
   }
-  if (!request.next_token.empty()) {
-    if (has_name || !request.exclusive_start_shard_id.empty() ||
-        request.filter.type != ShardFilterType::kUnspecified ||
-        request.stream_creation_timestamp.has_value()) {
-      return done(
-          MakeError(ErrorReason::kInvalidArgument,
-                    "NextToken and StreamName cannot be provided together."));
-    }
-    const absl::StatusOr<ListPosition> position =
-        DecodeNextToken(*signer_, ListOperation::kListShards,
-                        request.next_token, clock_->WallNow());
-    if (!position.ok()) return done(position.status());
-    return router_->FindFresh(
-        position->stream, timeout,
-        [this, first = position->shard.value() + 1, window = position->window,
-         page = *page,
-         done = std::move(done)](absl::StatusOr<StreamPtr> stream) mutable {
-          if (!stream.ok()) return done(stream.status());
-          done(ListShardsOf(*std::move(stream), first, window, page));
-        });
+  if (has_name || !request.exclusive_start_shard_id.empty() ||
+      request.filter.type != ShardFilterType::kUnspecified ||
+      request.stream_creation_timestamp.has_value()) {
+    co_return MakeError(
+        ErrorReason::kInvalidArgument,
+        "NextToken and StreamName cannot be provided together.");
   }
-  ListFirstShards(request, *page, timeout, std::move(done));
+  CO_ASSIGN_OR_RETURN(
+      const ListPosition position,
+      DecodeNextToken(*parts_.signer, ListOperation::kListShards,
+                      request.next_token, parts_.clock->WallNow()));
+  CO_ASSIGN_OR_RETURN(StreamPtr stream, co_await parts_.router->FindFresh(
+                                            position.stream, context));
+  co_return ListShardsOf(std::move(stream), position.shard.value() + 1,
+                         position.window, page);
 }
 
-void StreamOperations::ListFirstShards(const ListShardsRequest& request,
-                                       size_t page, absl::Duration timeout,
-                                       Done<ListShardsResponse> done) {
-  const absl::StatusOr<StreamRef> ref =
-      ResolveStream(request.stream, router_->account());
-  if (!ref.ok()) return done(ref.status());
-  absl::Status checked = CheckShardFilter(request.filter);
-  if (!checked.ok()) return done(std::move(checked));
-  absl::StatusOr<uint32_t> first = FirstIndexAfter(
-      "exclusiveStartShardId", request.exclusive_start_shard_id);
-  if (first.ok() && !request.filter.shard_id.empty()) {
-    const absl::StatusOr<uint32_t> filtered =
-        FirstIndexAfter("shardFilter.shardId", request.filter.shard_id);
-    first = filtered.ok() ? std::max(*first, *filtered) : filtered;
+Task<absl::StatusOr<ListShardsResponse>> StreamOperations::ListFirstShards(
+    ListShardsRequest request, size_t page, RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const StreamRef ref,
+                      ResolveStream(request.stream, parts_.router->account()));
+  CO_RETURN_IF_ERROR(CheckShardFilter(request.filter));
+  CO_ASSIGN_OR_RETURN(const uint32_t first,
+                      FirstIndexAfter("exclusiveStartShardId",
+                                      request.exclusive_start_shard_id));
+  CO_ASSIGN_OR_RETURN(
+      const uint32_t first_of_filter,
+      FirstIndexAfter("shardFilter.shardId", request.filter.shard_id));
+  CO_ASSIGN_OR_RETURN(StreamPtr stream,
+                      co_await parts_.router->FindFresh(ref, context));
+  const std::optional<absl::Time> created = request.stream_creation_timestamp;
+  if (created.has_value() &&
+      absl::ToUnixSeconds(*created) != absl::ToUnixSeconds(stream->created)) {
+    co_return StreamNotFound(stream->name, parts_.router->account());
   }
-  if (!first.ok()) return done(first.status());
-  // The views of the filter are done with.
-  const ShardFilter filter{request.filter.type, "", request.filter.timestamp};
-  router_->FindFresh(
-      *ref, timeout,
-      [this, first = *first, filter, page,
-       created = request.stream_creation_timestamp,
-       done = std::move(done)](absl::StatusOr<StreamPtr> found) mutable {
-        if (!found.ok()) return done(found.status());
-        const Stream& stream = **found;
-        if (created.has_value() && absl::ToUnixSeconds(*created) !=
-                                       absl::ToUnixSeconds(stream.created)) {
-          return done(StreamNotFound(stream.name, router_->account()));
-        }
-        const ShardWindow window =
-            WindowOf(filter, stream, clock_->ExpiryNow());
-        done(ListShardsOf(*std::move(found), first, window, page));
-      });
+  const ShardWindow window =
+      WindowOf(request.filter, *stream, parts_.clock->ExpiryNow());
+  co_return ListShardsOf(std::move(stream), std::max(first, first_of_filter),
+                         window, page);
 }
 
 absl::StatusOr<ListShardsResponse> StreamOperations::ListShardsOf(
     StreamPtr stream, uint32_t first, const ShardWindow& window, size_t limit) {
   if (stream->status == StreamStatus::kCreating) {
     return StreamNotActive(stream->name, StreamStatusName(stream->status),
-                           router_->account());
+                           parts_.router->account());
   }
-  const absl::Time now = clock_->WallNow();
+  const absl::Time now = parts_.clock->WallNow();
   ListShardsResponse response;
   response.stream = std::move(stream);
-  if (PageOfShards(*response.stream, first, window, limit, clock_->ExpiryNow(),
-                   &response.shards)) {
+  if (PageOfShards(*response.stream, first, window, limit,
+                   parts_.clock->ExpiryNow(), &response.shards)) {
     response.next_token = EncodeNextToken(
-        *signer_, ListOperation::kListShards,
+        *parts_.signer, ListOperation::kListShards,
         {"", response.stream->id, response.shards.back()->index, window}, now);
   }
   return response;

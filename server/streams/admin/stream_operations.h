@@ -45,7 +45,7 @@ class StreamOperations {
     const CallMeter* meter = nullptr;
     const OutletCheck* outlets = nullptr;
     const DataKeyOperations* keys = nullptr;
-    uint32_t shards_together = 0;       // See BrokerOptions.
+    uint32_t shards_together = 1;       // See BrokerOptions.
     bool encrypts_new_streams = false;  // See BrokerOptions.
   };
 
