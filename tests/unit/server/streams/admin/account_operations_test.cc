@@ -6,16 +6,11 @@ namespace trireme {
 namespace {
 
 absl::StatusOr<AccountSettings> Describe(TestNode& node) {
-  TestNode::Answer<AccountSettings> answer;
-  node.broker.account_settings().Describe(TestNode::kTimeout,
-                                          answer.Callback());
-  return node.Take(answer);
+  return node.Run(node.broker.account_settings().Describe(node.Context()));
 }
 absl::StatusOr<AccountSettings> Commit(TestNode& node, bool enable) {
-  TestNode::Answer<AccountSettings> answer;
-  node.broker.account_settings().Update({enable}, TestNode::kTimeout,
-                                        answer.Callback());
-  return node.Take(answer);
+  return node.Run(
+      node.broker.account_settings().Update({enable}, node.Context()));
 }
 
 TEST(AccountOperationsTest, ACommitmentIsEnabledAndEndsWhenItMay) {

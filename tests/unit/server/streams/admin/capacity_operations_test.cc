@@ -14,18 +14,9 @@ using ::testing::HasSubstr;
 
 class CapacityOperationsTest : public ::testing::Test {
  protected:
-  template <typename Ask>
-  absl::Status Await(Ask ask) {
-    absl::Status status = absl::InternalError("not answered");
-    ask([&](absl::Status got) { status = got; });
-    node_.Settle();
-    return status;
-  }
   absl::Status Create(const CreateStreamRequest& request) {
-    return Await([&](Broker::StatusDone done) {
-      node_.broker.streams().CreateStream(request, TestNode::kTimeout,
-                                          std::move(done));
-    });
+    return node_.Run(
+        node_.broker.streams().CreateStream(request, node_.Context()));
   }
   absl::Status CreateOnDemand(std::optional<int32_t> warm = std::nullopt) {
     CreateStreamRequest request;
@@ -36,28 +27,20 @@ class CapacityOperationsTest : public ::testing::Test {
   }
   absl::Status SetMode(StreamMode mode,
                        std::optional<int32_t> warm = std::nullopt) {
-    return Await([&](Broker::StatusDone done) {
-      node_.broker.capacity().UpdateStreamMode(
-          {{"s"}, mode, warm}, TestNode::kTimeout, std::move(done));
-    });
+    return node_.Run(node_.broker.capacity().UpdateStreamMode(
+        {{"s"}, mode, warm}, node_.Context()));
   }
   absl::StatusOr<UpdateWarmThroughputResponse> SetWarm(int32_t mibps) {
-    TestNode::Answer<UpdateWarmThroughputResponse> answer;
-    node_.broker.capacity().UpdateWarmThroughput(
-        {{"s"}, mibps}, TestNode::kTimeout, answer.Callback());
-    return node_.Take(answer);
+    return node_.Run(node_.broker.capacity().UpdateWarmThroughput(
+        {{"s"}, mibps}, node_.Context()));
   }
   absl::Status SetDistribution(RecordDistribution distribution) {
-    return Await([&](Broker::StatusDone done) {
-      node_.broker.capacity().UpdateRecordDistribution(
-          {{"s"}, distribution}, TestNode::kTimeout, std::move(done));
-    });
+    return node_.Run(node_.broker.capacity().UpdateRecordDistribution(
+        {{"s"}, distribution}, node_.Context()));
   }
   void Commit() {
-    TestNode::Answer<AccountSettings> answer;
-    node_.broker.account_settings().Update({true}, TestNode::kTimeout,
-                                           answer.Callback());
-    ASSERT_OK(node_.Take(answer));
+    ASSERT_OK(node_.Run(
+        node_.broker.account_settings().Update({true}, node_.Context())));
   }
   StreamPtr stream() { return node_.replica.state().catalog().Find("s"); }
 
@@ -79,15 +62,14 @@ TEST_F(CapacityOperationsTest, ItsShardsAreTheServices) {
   EXPECT_EQ(split.message(),
             "Request is invalid. Stream s under account 000000000000 is in "
             "On-Demand mode.");
-  EXPECT_EQ(ReasonOf(Await([&](Broker::StatusDone done) {
-              node_.broker.reshards().MergeShards(
-                  {{"s"}, "0", "1"}, TestNode::kTimeout, std::move(done));
-            })),
+  EXPECT_EQ(ReasonOf(node_.Run(node_.broker.reshards().MergeShards(
+                {{"s"}, "0", "1"}, node_.Context()))),
             ErrorReason::kValidation);
-  TestNode::Answer<UpdateShardCountResponse> answer;
-  node_.broker.reshards().UpdateShardCount({{"s"}, 8}, TestNode::kTimeout,
-                                           answer.Callback());
-  EXPECT_EQ(ReasonOf(node_.Take(answer).status()), ErrorReason::kValidation);
+  EXPECT_EQ(ReasonOf(node_
+                         .Run(node_.broker.reshards().UpdateShardCount(
+                             {{"s"}, 8}, node_.Context()))
+                         .status()),
+            ErrorReason::kValidation);
   // Provisioned, it keeps its shards, and they are the user's again.
   ASSERT_OK(SetMode(StreamMode::kProvisioned));
   EXPECT_EQ(stream()->open.size(), 4u);
@@ -164,9 +146,9 @@ TEST_F(CapacityOperationsTest, AutoIsForOnDemandStreamsAlone) {
 TEST_F(CapacityOperationsTest, LimitsCountTheOnDemandStreams) {
   ASSERT_OK(CreateOnDemand());
   node_.CreateActive("t", 1);
-  TestNode::Answer<DescribeLimitsResponse> answer;
-  node_.broker.settings().DescribeLimits(TestNode::kTimeout, answer.Callback());
-  EXPECT_EQ(node_.Take(answer)->on_demand_stream_count, 1u);
+  EXPECT_EQ(node_.Run(node_.broker.settings().DescribeLimits(node_.Context()))
+                ->on_demand_stream_count,
+            1u);
 }
 
 }  // namespace

@@ -24,26 +24,16 @@ class PolicyOperationsTest : public ::testing::Test {
   }
   absl::Status Put(const std::string& policy,
                    const std::string& arn = kArnOfStream) {
-    absl::Status status = absl::InternalError("not answered");
-    node_.broker.resources().PutPolicy({Resource(arn), policy},
-                                       TestNode::kTimeout,
-                                       [&](absl::Status got) { status = got; });
-    node_.Settle();
-    return status;
+    return node_.Run(node_.broker.resources().PutPolicy({Resource(arn), policy},
+                                                        node_.Context()));
   }
   absl::StatusOr<std::string> Get(const std::string& arn = kArnOfStream) {
-    TestNode::Answer<std::string> answer;
-    node_.broker.resources().GetPolicy(Resource(arn), TestNode::kTimeout,
-                                       answer.Callback());
-    return node_.Take(answer);
+    return node_.Run(
+        node_.broker.resources().GetPolicy(Resource(arn), node_.Context()));
   }
   absl::Status Delete(const std::string& arn = kArnOfStream) {
-    absl::Status status = absl::InternalError("not answered");
-    node_.broker.resources().DeletePolicy(
-        Resource(arn), TestNode::kTimeout,
-        [&](absl::Status got) { status = got; });
-    node_.Settle();
-    return status;
+    return node_.Run(
+        node_.broker.resources().DeletePolicy(Resource(arn), node_.Context()));
   }
 
   TestNode node_;
@@ -125,10 +115,8 @@ TEST_F(PolicyOperationsTest, TheResourceMustBeActive) {
 }
 
 TEST_F(PolicyOperationsTest, AConsumerHasAPolicyOfItsOwn) {
-  TestNode::Answer<FoundConsumer> answer;
-  node_.broker.consumers().Register({{"s"}, "app", {}}, TestNode::kTimeout,
-                                    answer.Callback());
-  const auto consumer = node_.Take(answer);
+  const auto consumer = node_.Run(
+      node_.broker.consumers().Register({{"s"}, "app", {}}, node_.Context()));
   ASSERT_OK(consumer);
   const std::string arn =
       absl::StrCat(kArnOfStream, "/consumer/app:", consumer->created_s);
@@ -149,10 +137,8 @@ TEST_F(PolicyOperationsTest, AConsumerHasAPolicyOfItsOwn) {
 }
 
 TEST_F(PolicyOperationsTest, TheResponseWaitsForThisNodeButDoesNotFailWithIt) {
-  TestNode::Answer<FoundConsumer> answer;
-  node_.broker.consumers().Register({{"s"}, "app", {}}, TestNode::kTimeout,
-                                    answer.Callback());
-  const auto consumer = node_.Take(answer);
+  const auto consumer = node_.Run(
+      node_.broker.consumers().Register({{"s"}, "app", {}}, node_.Context()));
   ASSERT_OK(consumer);
   for (const std::string& arn :
        {std::string(kArnOfStream),

@@ -13,19 +13,13 @@ constexpr char kMiddle[] = "170141183460469231731687303715884105728";
 
 absl::Status Merge(TestNode& node, const std::string& shard,
                    const std::string& adjacent) {
-  absl::Status status = absl::InternalError("not answered");
-  node.broker.reshards().MergeShards({{"s", ""}, shard, adjacent},
-                                     TestNode::kTimeout,
-                                     [&](absl::Status got) { status = got; });
-  node.Settle();
-  return status;
+  return node.Run(node.broker.reshards().MergeShards(
+      {{"s", ""}, shard, adjacent}, node.Context()));
 }
 
 absl::StatusOr<UpdateShardCountResponse> UpdateTo(TestNode& node, int target) {
-  TestNode::Answer<UpdateShardCountResponse> answer;
-  node.broker.reshards().UpdateShardCount(
-      {{"s", ""}, target}, TestNode::kTimeout, answer.Callback());
-  return node.Take(answer);
+  return node.Run(node.broker.reshards().UpdateShardCount({{"s", ""}, target},
+                                                          node.Context()));
 }
 
 size_t OpenShardsOf(TestNode& node) {
@@ -85,11 +79,11 @@ TEST(ReshardOperationsTest, APutThatMeetsTheSealIsPutToTheChild) {
   node.replicas.refuse_with = {MakeError(ErrorReason::kNoLeader, "none")};
   node.lifecycle.RunOnce();
   node.Settle();
-  TestNode::Answer<PutResult> answer;
   PutRecordRequest request;
   request.stream.name = "s";
   request.record = {"d", "a", ""};
-  node.broker.puts().PutRecord(request, TestNode::kTimeout, answer.Callback());
+  const auto answer =
+      TestNode::Begin(node.broker.puts().PutRecord(request, node.Context()));
   node.Settle();
   EXPECT_FALSE(answer.answered());
   node.clock.Advance(absl::Seconds(1));

@@ -17,19 +17,15 @@ class RetentionOperationsTest : public ::testing::Test {
  protected:
   RetentionOperationsTest() { node_.CreateActive("s", 2); }
 
-  using Operation = void (RetentionOperations::*)(const RetentionPeriodRequest&,
-                                                  absl::Duration,
-                                                  Broker::StatusDone);
+  using Operation = decltype(&RetentionOperations::Increase);
   absl::Status Change(Operation operation, int hours,
                       const std::string& stream = "s") {
-    absl::Status status = absl::InternalError("not answered");
-    (node_.broker.retention().*operation)(
-        {{stream}, hours}, TestNode::kTimeout,
-        [&](const absl::Status& got) { status = got; });
+    const auto pending = TestNode::Begin((node_.broker.retention().*operation)(
+        {{stream}, hours}, node_.Context()));
     // Not the life cycle, which runs by timers.
     while (node_.read_pool.RunOne()) {
     }
-    return status;
+    return pending.value->value_or(absl::InternalError("not answered"));
   }
   absl::Status Increase(int hours, const std::string& stream = "s") {
     return Change(&RetentionOperations::Increase, hours, stream);
@@ -229,7 +225,7 @@ class SkippedRecordsTest : public RetentionOperationsTest {
                                absl::string_view stream = "s") {
     Sink sink;
     const auto subscription = node_.broker.subscriptions().Subscribe(
-        {{stream, ""}, "0", from}, TestNode::kTimeout, &sink);
+        {{stream, ""}, "0", from}, &sink, node_.Context());
     node_.Settle();
     sink.writing = false;
     subscription.value()->OnWritten(false);

@@ -19,58 +19,35 @@ class SettingsOperationsTest : public ::testing::Test {
   SettingsOperationsTest() { node_.CreateActive("s", 1); }
 
   absl::Status Add(const Tags& tags, const StreamAddress& stream = {"s"}) {
-    absl::Status status = absl::InternalError("not answered");
-    node_.broker.resources().AddTags({stream, tags}, TestNode::kTimeout,
-                                     [&](absl::Status got) { status = got; });
-    node_.Settle();
-    return status;
+    return node_.Run(
+        node_.broker.resources().AddTags({stream, tags}, node_.Context()));
   }
   absl::Status Remove(const std::vector<std::string>& keys) {
-    absl::Status status = absl::InternalError("not answered");
-    node_.broker.resources().RemoveTags(
-        {{"s"}, keys}, TestNode::kTimeout,
-        [&](absl::Status got) { status = got; });
-    node_.Settle();
-    return status;
+    return node_.Run(
+        node_.broker.resources().RemoveTags({{"s"}, keys}, node_.Context()));
   }
   absl::StatusOr<ListTagsResponse> List(const std::string& after = "",
                                         int limit = 0) {
-    TestNode::Answer<ListTagsResponse> answer;
-    node_.broker.resources().ListTags({{"s"}, after, limit}, TestNode::kTimeout,
-                                      answer.Callback());
-    return node_.Take(answer);
+    return node_.Run(node_.broker.resources().ListTags({{"s"}, after, limit},
+                                                       node_.Context()));
   }
   absl::Status SetMaxRecordSize(int kib) {
-    absl::Status status = absl::InternalError("not answered");
-    node_.broker.settings().UpdateMaxRecordSize(
-        {{"s"}, kib}, TestNode::kTimeout,
-        [&](absl::Status got) { status = got; });
-    node_.Settle();
-    return status;
+    return node_.Run(node_.broker.settings().UpdateMaxRecordSize(
+        {{"s"}, kib}, node_.Context()));
   }
 
   absl::StatusOr<MonitoringResponse> Monitor(
       const std::vector<absl::string_view>& metrics, bool enable) {
-    TestNode::Answer<MonitoringResponse> answer;
-    node_.broker.settings().ChangeEnhancedMonitoring(
-        {{"s"}, metrics, enable}, TestNode::kTimeout, answer.Callback());
-    return node_.Take(answer);
+    return node_.Run(node_.broker.settings().ChangeEnhancedMonitoring(
+        {{"s"}, metrics, enable}, node_.Context()));
   }
   absl::Status Encrypt(const std::string& key_id, bool is_kms = true) {
-    absl::Status status = absl::InternalError("not answered");
-    node_.broker.settings().StartStreamEncryption(
-        {{"s"}, is_kms, key_id}, TestNode::kTimeout,
-        [&](absl::Status got) { status = got; });
-    node_.Settle();
-    return status;
+    return node_.Run(node_.broker.settings().StartStreamEncryption(
+        {{"s"}, is_kms, key_id}, node_.Context()));
   }
   absl::Status Decrypt() {
-    absl::Status status = absl::InternalError("not answered");
-    node_.broker.settings().StopStreamEncryption(
-        {{"s"}, true, "k"}, TestNode::kTimeout,
-        [&](absl::Status got) { status = got; });
-    node_.Settle();
-    return status;
+    return node_.Run(node_.broker.settings().StopStreamEncryption(
+        {{"s"}, true, "k"}, node_.Context()));
   }
 
   TestNode node_;
@@ -180,12 +157,9 @@ TEST_F(SettingsOperationsTest, AResourceIsNamedByItsArn) {
 }
 
 TEST_F(SettingsOperationsTest, TagsComeWithAStreamAndNeedItActive) {
-  absl::Status status = absl::InternalError("not answered");
   node_.replicas.leader = NodeId(2);  // Nothing activates it here.
-  node_.broker.streams().CreateStream({"new", 1, 0, {{"k", "v"}}},
-                                      TestNode::kTimeout,
-                                      [&](absl::Status got) { status = got; });
-  node_.Settle();
+  absl::Status status = node_.Run(node_.broker.streams().CreateStream(
+      {"new", 1, 0, {{"k", "v"}}}, node_.Context()));
   ASSERT_OK(status);
   EXPECT_EQ(node_.replica.state().catalog().Find("new")->tags,
             (Tags{{"k", "v"}}));
@@ -272,9 +246,8 @@ TEST_F(SettingsOperationsTest, EncryptionNeedsAKey) {
 
 TEST_F(SettingsOperationsTest, LimitsCountTheOpenShards) {
   node_.CreateActive("t", 3);
-  TestNode::Answer<DescribeLimitsResponse> answer;
-  node_.broker.settings().DescribeLimits(TestNode::kTimeout, answer.Callback());
-  const auto limits = node_.Take(answer);
+  const auto limits =
+      node_.Run(node_.broker.settings().DescribeLimits(node_.Context()));
   ASSERT_OK(limits);
   EXPECT_EQ(limits->shard_limit, 10'000u);
   EXPECT_EQ(limits->open_shard_count, 4u);

@@ -50,10 +50,8 @@ class SizeLimitsTest : public ::testing::Test {
     run();
   }
   void Trim(absl::Time before) {
-    TestNode::Answer<absl::Time> answer;
-    node_.broker.retention().Trim({{"s"}, before}, TestNode::kTimeout,
-                                  answer.Callback());
-    ASSERT_OK(node_.Take(answer));
+    ASSERT_OK(node_.Run(
+        node_.broker.retention().Trim({{"s"}, before}, node_.Context())));
   }
   // Fails unless the stream has the newest records, without a gap.
   int CountStored() {
@@ -170,10 +168,8 @@ TEST_F(SizeLimitsTest, ATrimThatIsUnderWayGivesWayToARaisedLimit) {
   PutMany(150);
   ASSERT_OK(node_.UpdateRetention(
       {.stream = {"s"}, .size_limit_bytes = 2 * kLimitBytes}));
-  TestNode::Answer<absl::Time> answer;
-  node_.broker.retention().Trim({{"s"}, node_.clock.WallNow(), kLimitBytes},
-                                TestNode::kTimeout, answer.Callback());
-  ASSERT_OK(node_.Take(answer));
+  ASSERT_OK(node_.Run(node_.broker.retention().Trim(
+      {{"s"}, node_.clock.WallNow(), kLimitBytes}, node_.Context())));
   EXPECT_EQ(CountStored(), 150);
 }
 

@@ -44,9 +44,8 @@ TEST(StreamsTest, DeletingTwiceSaysInWhatStateItIs) {
   node.replicas.leader = NodeId(2);  // It stays DELETING.
   absl::Status status;
   for (int i = 0; i < 2; ++i) {
-    node.broker.streams().DeleteStream({{"s"}}, TestNode::kTimeout,
-                                       [&](absl::Status got) { status = got; });
-    node.Settle();
+    status =
+        node.Run(node.broker.streams().DeleteStream({{"s"}}, node.Context()));
   }
   EXPECT_EQ(ReasonOf(status), ErrorReason::kResourceInUse);
   EXPECT_EQ(status.message(),
@@ -59,11 +58,10 @@ TEST(StreamsTest, ADescriptionWaitsAMomentForAChangeToEnd) {
   options.describe_patience = absl::Milliseconds(100);
   TestNode node(/*threads=*/0, /*tail_bytes=*/64 << 20, options);
   const auto describe = [&node](const char* name) {
-    TestNode::Answer<StreamPtr> answer;
-    node.broker.streams().DescribeStreamSummary({name}, TestNode::kTimeout,
-                                                answer.Callback());
+    auto pending = TestNode::Begin(
+        node.broker.streams().DescribeStreamSummary({name}, node.Context()));
     node.Settle();
-    return answer;
+    return pending;
   };
   node.replicas.leader = NodeId(2);  // Nobody drives it.
   ASSERT_OK(node.Create("quick", 1));
@@ -87,10 +85,8 @@ TEST(StreamsTest, ADescriptionPagesThroughTheShards) {
   TestNode node;
   node.CreateActive("s", 150);
   const auto describe = [&](int limit, const std::string& after) {
-    TestNode::Answer<DescribeStreamResponse> answer;
-    node.broker.streams().DescribeStream({{"s", ""}, limit, after},
-                                         TestNode::kTimeout, answer.Callback());
-    return node.Take(answer);
+    return node.Run(node.broker.streams().DescribeStream(
+        {{"s", ""}, limit, after}, node.Context()));
   };
   const auto first = describe(0, "");
   ASSERT_OK(first);
@@ -108,9 +104,8 @@ TEST(StreamsTest, ADescriptionIsFresh) {
   TestNode node;
   node.CreateActive("s", 1);
   const int before = node.replicas.barriers;
-  TestNode::Answer<StreamPtr> answer;
-  node.broker.streams().DescribeStreamSummary({"s", ""}, TestNode::kTimeout,
-                                              answer.Callback());
+  const auto answer = TestNode::Begin(
+      node.broker.streams().DescribeStreamSummary({"s", ""}, node.Context()));
   EXPECT_EQ(node.replicas.barriers, before + 1);
   EXPECT_OK(node.Take(answer));
 }
@@ -120,10 +115,8 @@ TEST(StreamsTest, ListsGoOnWhereTheirTokenSays) {
   for (const char* name : {"c", "a", "b"}) node.CreateActive(name, 1);
   const auto list = [&](int limit, const std::string& after,
                         const std::string& token) {
-    TestNode::Answer<ListStreamsResponse> answer;
-    node.broker.streams().ListStreams({limit, after, token}, TestNode::kTimeout,
-                                      answer.Callback());
-    return node.Take(answer);
+    return node.Run(node.broker.streams().ListStreams({limit, after, token},
+                                                      node.Context()));
   };
   const auto first = list(2, "", "");
   ASSERT_OK(first);
@@ -146,10 +139,8 @@ TEST(StreamsTest, ShardsAreListedByNameOrTokenButNotBoth) {
   node.CreateActive("s", 5);
   const auto list = [&](const std::string& name, const std::string& token,
                         int max) {
-    TestNode::Answer<ListShardsResponse> answer;
-    node.broker.streams().ListShards({{name, ""}, token, max, ""},
-                                     TestNode::kTimeout, answer.Callback());
-    return node.Take(answer);
+    return node.Run(node.broker.streams().ListShards(
+        {{name, ""}, token, max, ""}, node.Context()));
   };
   const auto first = list("s", "", 3);
   ASSERT_OK(first);
