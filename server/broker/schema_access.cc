@@ -70,35 +70,27 @@ AccessedResource SchemaResource(Broker& broker, const SchemaId& id) {
   return schema;
 }
 
-void CheckSchemaAccess(Broker& broker, const Caller& caller,
-                       const ApiOperation& operation,
-                       const SchemaTarget& target, absl::Duration timeout,
-                       absl::AnyInvocable<void(absl::Status)> done) {
-  if (broker.authorizer().IsOpenToAll()) return done(absl::OkStatus());
-  auto check = [&broker, &operation, caller,
-                values = target.values](const SchemaId& id) {
-    return broker.authorizer().Check(caller, operation,
-                                     SchemaResource(broker, id), values);
-  };
-  if (target.version_id.empty()) {
-    if (!SchemaResource(broker, target.id).is_unknown)
-      return done(check(target.id));
-    return broker.tables().Refresh(
-        timeout, [check = std::move(check), id = target.id,
-                  done = std::move(done)](const absl::Status& fresh) mutable {
-          done(fresh.ok() ? check(id) : fresh);
-        });
-  }
+Task<absl::Status> CheckSchemaAccess(Broker& broker,
+                                     const ApiOperation& operation,
+                                     SchemaTarget target,
+                                     RequestContext context) {
+  if (broker.authorizer().IsOpenToAll()) co_return absl::OkStatus();
   const SchemaRegistry registry(&broker.tables());
-  if (const auto id = SchemaOfVersion(registry.Known(), target.version_id))
-    return done(check(*id));
-  registry.Read(
-      timeout, [check = std::move(check), version_id = target.version_id,
-                done = std::move(done)](
-                   const absl::StatusOr<SchemaTable>& table) mutable {
-        if (!table.ok()) return done(table.status());
-        done(check(SchemaOfVersion(*table, version_id).value_or(SchemaId())));
-      });
+  const auto local = [&]() -> std::optional<SchemaId> {
+    if (!target.version_id.empty())
+      return SchemaOfVersion(registry.Known(), target.version_id);
+    if (SchemaResource(broker, target.id).is_unknown) return std::nullopt;
+    return target.id;
+  };
+  const auto fresh = [&]() -> absl::StatusOr<SchemaId> {
+    if (target.version_id.empty()) return target.id;
+    return local().value_or(SchemaId());
+  };
+  Router& router = broker.tables().router();
+  CO_ASSIGN_OR_RETURN(const SchemaId id,
+                      co_await router.LocalOrFresh(local, fresh, context));
+  co_return broker.authorizer().Check(
+      context.caller(), operation, SchemaResource(broker, id), target.values);
 }
 
 }  // namespace trireme

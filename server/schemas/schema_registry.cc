@@ -1,7 +1,6 @@
 #include "server/schemas/schema_registry.h"
 
 #include <optional>
-#include <utility>
 
 namespace trireme {
 
@@ -10,31 +9,19 @@ SchemaTable SchemaRegistry::Known() const {
   return SchemaTable(tables_, table ? table->number : 0);
 }
 
-void SchemaRegistry::Read(absl::Duration timeout,
-                          Done<SchemaTable> done) const {
-  tables_->Refresh(timeout, [self = *this, done = std::move(done)](
-                                const absl::Status& fresh) mutable {
-    if (!fresh.ok()) return done(fresh);
-    done(self.Known());
-  });
+Task<absl::StatusOr<SchemaTable>> SchemaRegistry::Read(
+    RequestContext context) const {
+  CO_RETURN_IF_ERROR(co_await tables_->Refresh(context));
+  co_return Known();
 }
 
-void SchemaRegistry::Change(Planner planner, absl::Duration timeout,
-                            Done<SchemaTable> done) const {
-  const absl::Duration deadline = tables_->clock()->MonotonicNow() + timeout;
-  tables_->ChangeOwn(
-      kSchemaTable,
-      [tables = tables_,
-       planner = std::move(planner)](const FoundTable& table) {
-        return planner(SchemaTable(tables, table.number));
-      },
-      timeout,
-      [self = *this, deadline,
-       done = std::move(done)](const absl::Status& changed) mutable {
-        if (!changed.ok()) return done(changed);
-        self.Read(deadline - self.tables_->clock()->MonotonicNow(),
-                  std::move(done));
-      });
+Task<absl::StatusOr<SchemaTable>> SchemaRegistry::Change(
+    Planner planner, RequestContext context) const {
+  const auto plan = [&](const FoundTable& table) {
+    return planner(SchemaTable(tables_, table.number));
+  };
+  CO_RETURN_IF_ERROR(co_await tables_->ChangeOwn(kSchemaTable, plan, context));
+  co_return co_await Read(context);
 }
 
 }  // namespace trireme

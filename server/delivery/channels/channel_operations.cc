@@ -87,7 +87,8 @@ absl::Status ChannelOperations::Check(
   RETURN_IF_ERROR(CheckResourceName("channelName", request.name));
   RETURN_IF_ERROR(violations.ToStatus());
   RETURN_IF_ERROR(CheckTagTexts(request.tags));
-  if (settings.has_firehose()) return CheckDeliveryStream(settings, places_);
+  if (settings.has_firehose())
+    return CheckDeliveryStream(settings, parts_.places);
   const v1::ChannelDestination& destination = settings.destination();
   RETURN_IF_ERROR(
       CheckKeyTemplate(destination.key_template(), request.name, "s"));
@@ -103,14 +104,14 @@ absl::Status ChannelOperations::Check(
     if (!owner.empty() && !IsAccountId(owner))
       return refuse("the expected owner of a bucket is not an account ID");
   }
-  if (places_.buckets.empty()) {
+  if (parts_.places.buckets.empty()) {
     return refuse(
         "cannot create the channel: no object store is configured; set "
         "`channels` to a directory or to s3 in each node's configuration");
   }
   if (!settings.transformer().empty()) {
     const auto program =
-        FindTransformer(places_.transformers, settings.transformer());
+        FindTransformer(parts_.places.transformers, settings.transformer());
     if (!program.ok()) {
       return refuse(absl::StrCat("cannot use transformer '",
                                  settings.transformer(),
@@ -138,7 +139,7 @@ absl::StatusOr<StreamPtr> ChannelOperations::StreamOf(
 
 bool ChannelOperations::IsLimited(StreamId stream) const {
   const StreamPtr found = router_->catalog().Find(stream);
-  return found != nullptr && limits_.LimitsStream(found->name);
+  return found != nullptr && parts_.limits.LimitsStream(found->name);
 }
 
 absl::Status ChannelOperations::Admit(const CreateChannelRequest& request,
@@ -161,7 +162,7 @@ absl::Status ChannelOperations::PlanOwnerChecks(
        {destination->bucket_owner(), destination->error_bucket_owner()}) {
     if (owner.empty() || owner == kAnyBucketOwner) continue;
     const absl::Status opened =
-        DeliveryTools{.places = places_}
+        DeliveryTools{.places = parts_.places}
             .OpenBucket(destination->bucket_arn(), owner)
             .status();
     // In other stores, all buckets count as those of the cluster's account.
@@ -173,7 +174,7 @@ absl::Status ChannelOperations::PlanOwnerChecks(
                                     kAnyBucketOwner, " to accept any owner"));
     }
     RETURN_IF_ERROR(
-        gate_->Check("check the ExpectedBucketOwner", kBucketOwnerLevel));
+        parts_.gate->Check("check the ExpectedBucketOwner", kBucketOwnerLevel));
     destination->set_checks_owners(true);
   }
   return absl::OkStatus();
@@ -238,18 +239,15 @@ ChannelProgress ChannelOperations::ProgressOf(const Channel& channel) const {
   return progress;
 }
 
-void ChannelOperations::Create(const CreateChannelRequest& request,
-                               absl::Duration timeout,
-                               Done<FoundChannel> done) {
-  absl::Status checked = Check(request);
-  if (checked.ok()) checked = CheckStart(request);
+absl::StatusOr<Channel> ChannelOperations::NewChannel(
+    const CreateChannelRequest& request) const {
+  RETURN_IF_ERROR(Check(request));
+  RETURN_IF_ERROR(CheckStart(request));
   Channel channel{NewOutletId(), request.settings};
-  if (checked.ok())
-    checked = PlanOwnerChecks(channel.row.mutable_destination());
-  if (checked.ok() && request.schema)
-    checked = AddSchema(*request.schema, TypeChange::kNone, &channel.row);
-  if (!checked.ok()) return done(std::move(checked));
-
+  RETURN_IF_ERROR(PlanOwnerChecks(channel.row.mutable_destination()));
+  if (request.schema)
+    RETURN_IF_ERROR(
+        AddSchema(*request.schema, TypeChange::kNone, &channel.row));
   channel.row.set_name(std::string(request.name));
   channel.row.set_has_fixed_columns(request.schema.has_value());
   channel.row.set_keeps_zstd_frames(true);
@@ -257,6 +255,12 @@ void ChannelOperations::Create(const CreateChannelRequest& request,
     channel.row.set_start_ms(absl::ToUnixMillis(*request.start));
   for (const auto& [key, value] : request.tags)
     (*channel.row.mutable_tags())[key] = value;
+  return channel;
+}
+
+Task<absl::StatusOr<FoundChannel>> ChannelOperations::Create(
+    CreateChannelRequest request, RequestContext context) {
+  CO_ASSIGN_OR_RETURN(Channel channel, NewChannel(request));
   const auto check = [this, row = channel.row](
                          const Stream& stream,
                          const std::vector<Channel>& channels) {
@@ -267,7 +271,7 @@ void ChannelOperations::Create(const CreateChannelRequest& request,
                        "limit of ",
                        kChannelsMax, " channels; delete one first"));
     }
-    const bool is_limited = limits_.LimitsStream(stream.name);
+    const bool is_limited = parts_.limits.LimitsStream(stream.name);
     if (is_limited && stream.mode != StreamMode::kOnDemand) {
       return MakeError(
           ErrorReason::kInvalidArgument,
@@ -279,20 +283,18 @@ void ChannelOperations::Create(const CreateChannelRequest& request,
                                      row.name(), stream.name));
     return CheckFreshness(row.freshness_s(), is_limited);
   };
-  Add(std::move(channel), request.stream, /*only_new_records=*/!request.start,
-      check, timeout, std::move(done));
+  co_return co_await Add(std::move(channel), request.stream,
+                         /*only_new_records=*/!request.start, check, context);
 }
 
-void ChannelOperations::Update(absl::string_view arn,
-                               const UpdateChannelRequest& request,
-                               absl::Duration timeout,
-                               Done<FoundChannel> done) {
-  Change(
-      arn,
-      [this, request, id = Resolve(arn).value_or("")](v1::ChannelRow* row) {
-        return Apply(request, id, row);
-      },
-      timeout, std::move(done));
+Task<absl::StatusOr<FoundChannel>> ChannelOperations::Update(
+    absl::string_view arn, UpdateChannelRequest request,
+    RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const std::string id, Resolve(arn));
+  const auto apply = [&](v1::ChannelRow* row) {
+    return Apply(request, id, row);
+  };
+  co_return co_await Change(arn, apply, context);
 }
 
 absl::Status ChannelOperations::Apply(const UpdateChannelRequest& request,
@@ -327,21 +329,17 @@ absl::Status ChannelOperations::Apply(const UpdateChannelRequest& request,
                         IsLimited(StreamId(row->stream_id())));
 }
 
-void ChannelOperations::Redeliver(absl::string_view arn,
-                                  AuthorizeChannel authorize,
-                                  absl::Duration timeout,
-                                  Done<FoundChannel> done) {
-  Change(
-      arn,
-      [this, authorize = std::move(authorize),
-       id = Resolve(arn).value_or("")](v1::ChannelRow* row) -> absl::Status {
-        ASSIGN_OR_RETURN(const StreamPtr stream, StreamOf(*row));
-        RETURN_IF_ERROR(authorize({id, *row}, stream->name));
-        if (!row->redelivery().running()) row->clear_redelivery();
-        row->mutable_redelivery()->set_running(true);
-        return absl::OkStatus();
-      },
-      timeout, std::move(done));
+Task<absl::StatusOr<FoundChannel>> ChannelOperations::Redeliver(
+    absl::string_view arn, AuthorizeChannel authorize, RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const std::string id, Resolve(arn));
+  const auto begin = [&](v1::ChannelRow* row) -> absl::Status {
+    ASSIGN_OR_RETURN(const StreamPtr stream, StreamOf(*row));
+    RETURN_IF_ERROR(authorize({id, *row}, stream->name));
+    if (!row->redelivery().running()) row->clear_redelivery();
+    row->mutable_redelivery()->set_running(true);
+    return absl::OkStatus();
+  };
+  co_return co_await Change(arn, begin, context);
 }
 
 }  // namespace trireme

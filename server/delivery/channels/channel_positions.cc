@@ -100,10 +100,9 @@ absl::Status ChannelPositions::Change(const Channel& channel,
                     const FoundTable& table) {
       return Plan(table.number, channel, part);
     };
-    RETURN_IF_ERROR(Await<absl::Status>([&](auto answer) {
-      tables_->ChangeOwn(kChannelKind.table, std::move(plan), kPositionTimeout,
-                         std::move(answer));
-    }));
+    const RequestContext context(tables_->clock(), kPositionTimeout);
+    RETURN_IF_ERROR(Await(
+        tables_->ChangeOwn(kChannelKind.table, std::move(plan), context)));
   }
   return absl::OkStatus();
 }
@@ -135,10 +134,9 @@ absl::Status ChannelPositions::FoldExpired(const Channel& channel,
     writes.insert(writes.end(), removals.begin(), removals.end());
     return writes;
   };
-  return Await<absl::Status>([&](auto answer) {
-    tables_->ChangeOwn(kChannelKind.table, std::move(plan), kPositionTimeout,
-                       std::move(answer));
-  });
+  const RequestContext context(tables_->clock(), kPositionTimeout);
+  return Await(
+      tables_->ChangeOwn(kChannelKind.table, std::move(plan), context));
 }
 
 absl::StatusOr<std::vector<TableWrite>> ChannelPositions::Plan(

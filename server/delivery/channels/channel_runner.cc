@@ -159,11 +159,10 @@ ChannelRunner::Next ChannelRunner::Remove(const Channel& channel) {
     if (!is_gone.ok()) return ReportProblem(channel, is_gone.status());
     if (!*is_gone) return Next::kSoon;
   }
-  Await<absl::Status>([&](auto done) {
-    parts_.channels->Remove(channel,
-                            ChannelPositions(parts_.tables).KeysOf(channel),
-                            DeliveryParts::kTimeout, std::move(done));
-  }).IgnoreError();
+  Await(parts_.channels->Remove(channel,
+                                ChannelPositions(parts_.tables).KeysOf(channel),
+                                parts_.Context()))
+      .IgnoreError();
   return Next::kInASecond;
 }
 

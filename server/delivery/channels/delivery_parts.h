@@ -49,19 +49,15 @@ struct DeliveryParts {
                         replicas->LeaderOf(group) == replicas->self());
   }
 
+  // For one call to the meta group.
+  RequestContext Context() const { return {clock, absl::Seconds(10)}; }
+
   // These block.
-  absl::Status Refresh() const {
-    return Await<absl::Status>(
-        [this](auto done) { tables->Refresh(kTimeout, std::move(done)); });
-  }
+  absl::Status Refresh() const { return Await(tables->Refresh(Context())); }
   absl::Status Update(const std::string& id,
                       ChannelTable::Change change) const {
-    return Await<absl::Status>([&](auto done) {
-      channels->Update(id, std::move(change), kTimeout, std::move(done));
-    });
+    return Await(channels->Update(id, std::move(change), Context()));
   }
-
-  static constexpr absl::Duration kTimeout = absl::Seconds(10);
 };
 
 }  // namespace trireme

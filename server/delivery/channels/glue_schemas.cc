@@ -24,9 +24,8 @@ absl::StatusOr<const GlueSchema*> GlueSchemas::Find(
   if (known != schemas_.end()) return &known->second;
   absl::StatusOr<GlueSchema> schema = Load(version_id);
   if (absl::IsNotFound(schema.status()) && is_stale_ && tables_ != nullptr) {
-    const auto fresh = Await<absl::Status>([&](auto done) {
-      tables_->Refresh(kRegistryTimeout, std::move(done));
-    });
+    const RequestContext context(tables_->clock(), kRegistryTimeout);
+    const absl::Status fresh = Await(tables_->Refresh(context));
     if (!fresh.ok()) return absl::UnavailableError(fresh.message());
     is_stale_ = false;
     schema = Load(version_id);

@@ -151,8 +151,8 @@ TableWrite PutUserRow(const AccessUser& user) {
 
 // The existing user or a new one, with this policy.
 absl::StatusOr<AccessUser> UserWithPolicy(const AccessDirectory& known,
-                                          const std::string& name,
-                                          const std::string& policy,
+                                          absl::string_view name,
+                                          absl::string_view policy,
                                           absl::Time now) {
   const auto existing = known.FindUser(name);
   if (existing == nullptr &&
@@ -163,9 +163,9 @@ absl::StatusOr<AccessUser> UserWithPolicy(const AccessDirectory& known,
                                   " users and roles; delete one first"));
   }
   AccessUser user = existing == nullptr
-                        ? AccessUser{.name = name, .created = now}
+                        ? AccessUser{.name = std::string(name), .created = now}
                         : *existing;
-  user.policy_text = policy;
+  user.policy_text = std::string(policy);
   return user;
 }
 
@@ -267,70 +267,60 @@ absl::Status CheckSomebodyIsLeft(const ItemTable& table) {
 
 }  // namespace
 
-void AccessOperations::Read(absl::Duration timeout, Done<DirectoryPtr> done) {
-  tables_->Refresh(timeout,
-                   [this, done = std::move(done)](absl::Status status) mutable {
-                     if (!status.ok()) return done(std::move(status));
-                     done(access_->directory());
-                   });
+Task<absl::StatusOr<AccessOperations::DirectoryPtr>> AccessOperations::Read(
+    RequestContext context) {
+  CO_RETURN_IF_ERROR(co_await tables_->Refresh(context));
+  co_return access_->directory();
 }
 
-void AccessOperations::PutUser(absl::string_view name, absl::string_view policy,
-                               absl::Duration timeout, Done<bool> done) {
-  absl::Status checked = CheckUserName(name);
-  if (checked.ok()) checked = CheckUserPolicy(policy);
-  if (!checked.ok()) return done(std::move(checked));
-  const auto is_new = std::make_shared<bool>(false);
-  Change(
-      [name = std::string(name), policy = std::string(policy), is_new,
-       now = tables_->clock()->WallNow()](
-          const AccessDirectory& known) -> absl::StatusOr<Changes> {
-        *is_new = known.FindUser(name) == nullptr;
-        ASSIGN_OR_RETURN(const AccessUser user,
-                         UserWithPolicy(known, name, policy, now));
-        return Changes{{PutUserRow(user)}, known.closed_by_cluster()};
-      },
-      timeout,
-      [is_new, done = std::move(done)](absl::Status status) mutable {
-        if (!status.ok()) return done(std::move(status));
-        done(*is_new);
-      });
+Task<absl::StatusOr<bool>> AccessOperations::PutUser(absl::string_view name,
+                                                     absl::string_view policy,
+                                                     RequestContext context) {
+  CO_RETURN_IF_ERROR(CheckUserName(name));
+  CO_RETURN_IF_ERROR(CheckUserPolicy(policy));
+  const absl::Time now = tables_->clock()->WallNow();
+  bool is_new = false;
+  const auto plan =
+      [&](const AccessDirectory& known) -> absl::StatusOr<Changes> {
+    is_new = known.FindUser(name) == nullptr;
+    ASSIGN_OR_RETURN(const AccessUser user,
+                     UserWithPolicy(known, name, policy, now));
+    return Changes{{PutUserRow(user)}, known.closed_by_cluster()};
+  };
+  CO_RETURN_IF_ERROR(co_await Change(plan, context));
+  co_return is_new;
 }
 
-void AccessOperations::PutRole(absl::string_view name, absl::string_view policy,
-                               std::vector<TrustRule> trust_rules,
-                               uint32_t session_seconds_max,
-                               absl::Duration timeout, StatusDone done) {
-  absl::Status checked = CheckUserName(name);
-  if (checked.ok()) checked = CheckUserPolicy(policy);
-  if (checked.ok()) checked = CheckTrustRules(trust_rules);
-  if (checked.ok() && session_seconds_max != 0)
-    checked = CheckSessionSeconds(session_seconds_max);
-  if (!checked.ok()) return done(std::move(checked));
-  Change(
-      [this, session_seconds_max, name = std::string(name),
-       policy = std::string(policy), trust_rules = std::move(trust_rules),
-       now = tables_->clock()->WallNow()](
-          const AccessDirectory& known) -> absl::StatusOr<Changes> {
-        ASSIGN_OR_RETURN(AccessUser role,
-                         UserWithPolicy(known, name, policy, now));
-        if (known.FindUser(name) == nullptr) {
-          role.stored = StoredSecret::Wrap(
-              RandomText(kSecretCharacters, kSecretAlphabet),
-              known.master_keys(), MasterKeyForSecrets(known),
-              absl::StrCat(kUserPrefix, name));
-        } else if (!role.is_role()) {
-          return MakeError(ErrorReason::kResourceInUse,
-                           absl::StrCat("cannot create role '", name,
-                                        "': a user has that name; choose "
-                                        "another name, or delete the user"));
-        }
-        role.trust_rules = trust_rules;
-        if (session_seconds_max != 0)
-          role.session_seconds_max = session_seconds_max;
-        return Changes{{PutUserRow(role)}, known.closed_by_cluster()};
-      },
-      timeout, std::move(done));
+Task<absl::Status> AccessOperations::PutRole(absl::string_view name,
+                                             absl::string_view policy,
+                                             std::vector<TrustRule> trust_rules,
+                                             uint32_t session_seconds_max,
+                                             RequestContext context) {
+  CO_RETURN_IF_ERROR(CheckUserName(name));
+  CO_RETURN_IF_ERROR(CheckUserPolicy(policy));
+  CO_RETURN_IF_ERROR(CheckTrustRules(trust_rules));
+  if (session_seconds_max != 0)
+    CO_RETURN_IF_ERROR(CheckSessionSeconds(session_seconds_max));
+  const absl::Time now = tables_->clock()->WallNow();
+  const auto plan =
+      [&](const AccessDirectory& known) -> absl::StatusOr<Changes> {
+    ASSIGN_OR_RETURN(AccessUser role, UserWithPolicy(known, name, policy, now));
+    if (known.FindUser(name) == nullptr) {
+      role.stored = StoredSecret::Wrap(
+          RandomText(kSecretCharacters, kSecretAlphabet), known.master_keys(),
+          MasterKeyForSecrets(known), absl::StrCat(kUserPrefix, name));
+    } else if (!role.is_role()) {
+      return MakeError(ErrorReason::kResourceInUse,
+                       absl::StrCat("cannot create role '", name,
+                                    "': a user has that name; choose "
+                                    "another name, or delete the user"));
+    }
+    role.trust_rules = trust_rules;
+    if (session_seconds_max != 0)
+      role.session_seconds_max = session_seconds_max;
+    return Changes{{PutUserRow(role)}, known.closed_by_cluster()};
+  };
+  co_return co_await Change(plan, context);
 }
 
 AccessOperations::Planner AccessOperations::RemovalOf(absl::string_view name) {
@@ -353,87 +343,80 @@ absl::Status AccessOperations::CheckDeleteUser(absl::string_view name) const {
       .status();
 }
 
-void AccessOperations::DeleteUser(absl::string_view name,
-                                  absl::Duration timeout, StatusDone done) {
-  Change(RemovalOf(name), timeout, std::move(done));
+Task<absl::Status> AccessOperations::DeleteUser(absl::string_view name,
+                                                RequestContext context) {
+  co_return co_await Change(RemovalOf(name), context);
 }
 
-void AccessOperations::CreateKey(absl::string_view user_name,
-                                 absl::Duration timeout, Done<AccessKey> done) {
+Task<absl::StatusOr<AccessKey>> AccessOperations::CreateKey(
+    absl::string_view user_name, RequestContext context) {
   AccessKey made = MakeAccessKey();
-  Change(
-      [this, made, user_name = std::string(user_name),
-       now = tables_->clock()->WallNow()](
-          const AccessDirectory& known) -> absl::StatusOr<Changes> {
-        const auto user = known.FindUser(user_name);
-        if (user == nullptr || user->is_root) return NoSuchUser(user_name);
-        if (user->is_role()) {
-          return MakeError(
-              ErrorReason::kInvalidArgument,
-              absl::StrCat("cannot create an access key for '", user_name,
-                           "': it is a role, and only users have access keys"));
-        }
-        if (known.keys().size() >= AccessKeys::kKeysMax) {
-          return MakeError(
-              ErrorReason::kLimitExceeded,
-              absl::StrCat("cannot create an access key: the cluster has ",
-                           known.keys().size(), " keys, and the limit is ",
-                           AccessKeys::kKeysMax, "; delete one first"));
-        }
-        const StoredSecret stored = StoredSecret::Wrap(
-            made.secret, known.master_keys(), MasterKeyForSecrets(known),
-            absl::StrCat(kAccessKeyPrefix, made.id));
-        return Changes{
-            {PutKeyRow(made.id,
-                       {.user = user, .created = now, .stored = stored})},
-            known.closed_by_cluster()};
-      },
-      timeout,
-      [made, done = std::move(done)](absl::Status status) mutable {
-        if (!status.ok()) return done(std::move(status));
-        done(std::move(made));
-      });
+  const absl::Time now = tables_->clock()->WallNow();
+  const auto plan =
+      [&](const AccessDirectory& known) -> absl::StatusOr<Changes> {
+    const auto user = known.FindUser(user_name);
+    if (user == nullptr || user->is_root) return NoSuchUser(user_name);
+    if (user->is_role()) {
+      return MakeError(
+          ErrorReason::kInvalidArgument,
+          absl::StrCat("cannot create an access key for '", user_name,
+                       "': it is a role, and only users have access keys"));
+    }
+    if (known.keys().size() >= AccessKeys::kKeysMax) {
+      return MakeError(
+          ErrorReason::kLimitExceeded,
+          absl::StrCat("cannot create an access key: the cluster has ",
+                       known.keys().size(), " keys, and the limit is ",
+                       AccessKeys::kKeysMax, "; delete one first"));
+    }
+    const StoredSecret stored = StoredSecret::Wrap(
+        made.secret, known.master_keys(), MasterKeyForSecrets(known),
+        absl::StrCat(kAccessKeyPrefix, made.id));
+    return Changes{
+        {PutKeyRow(made.id, {.user = user, .created = now, .stored = stored})},
+        known.closed_by_cluster()};
+  };
+  CO_RETURN_IF_ERROR(co_await Change(plan, context));
+  co_return made;
 }
 
-void AccessOperations::SetDisabled(absl::string_view key_id, bool disabled,
-                                   absl::Duration timeout, StatusDone done) {
-  Change(
-      [key_id = std::string(key_id),
-       disabled](const AccessDirectory& known) -> absl::StatusOr<Changes> {
-        ASSIGN_OR_RETURN(const UserKey* const key, FindKept(known, key_id));
-        UserKey changed = *key;
-        changed.disabled = disabled;
-        return Changes{{PutKeyRow(key_id, changed)}, known.closed_by_cluster()};
-      },
-      timeout, std::move(done));
+Task<absl::Status> AccessOperations::SetDisabled(absl::string_view key_id,
+                                                 bool disabled,
+                                                 RequestContext context) {
+  const auto plan =
+      [&](const AccessDirectory& known) -> absl::StatusOr<Changes> {
+    ASSIGN_OR_RETURN(const UserKey* const key, FindKept(known, key_id));
+    UserKey changed = *key;
+    changed.disabled = disabled;
+    return Changes{{PutKeyRow(key_id, changed)}, known.closed_by_cluster()};
+  };
+  co_return co_await Change(plan, context);
 }
 
-void AccessOperations::DeleteKey(absl::string_view key_id,
-                                 absl::Duration timeout, StatusDone done) {
-  Change(
-      [key_id = std::string(key_id)](
-          const AccessDirectory& known) -> absl::StatusOr<Changes> {
-        RETURN_IF_ERROR(FindKept(known, key_id).status());
-        return Changes{{RemoveRow(kAccessKeyPrefix, key_id)},
-                       known.closed_by_cluster()};
-      },
-      timeout, std::move(done));
+Task<absl::Status> AccessOperations::DeleteKey(absl::string_view key_id,
+                                               RequestContext context) {
+  const auto plan =
+      [&](const AccessDirectory& known) -> absl::StatusOr<Changes> {
+    RETURN_IF_ERROR(FindKept(known, key_id).status());
+    return Changes{{RemoveRow(kAccessKeyPrefix, key_id)},
+                   known.closed_by_cluster()};
+  };
+  co_return co_await Change(plan, context);
 }
 
-void AccessOperations::SetClosed(bool closed, absl::Duration timeout,
-                                 StatusDone done) {
+Task<absl::Status> AccessOperations::SetClosed(bool closed,
+                                               RequestContext context) {
   if (!closed && access_->is_exposed()) {
-    return done(MakeError(
+    co_return MakeError(
         ErrorReason::kInvalidArgument,
         "cannot disable authentication: other machines can reach this node's "
         "`listen` address; to allow any client on a trusted network, first "
-        "restart the nodes with `insecure: true`"));
+        "restart the nodes with `insecure: true`");
   }
-  Change(
-      [closed](const AccessDirectory&) {
-        return Changes{{}, closed};
-      },
-      timeout, std::move(done));
+  const auto plan = [closed](const AccessDirectory&) {
+    return Changes{{}, closed};
+  };
+  co_return co_await Change(plan, context);
 }
 
 // A secret under a key that some node lacks would lock its holder out of that
@@ -454,95 +437,86 @@ std::string AccessOperations::MasterKeyForSecrets(
   return "";
 }
 
-void AccessOperations::Rewrap(absl::Duration timeout, Done<uint64_t> done) {
-  const absl::Duration deadline = tables_->clock()->MonotonicNow() + timeout;
-  Read(timeout, [this, deadline, done = std::move(done)](
-                    const absl::StatusOr<DirectoryPtr>& known) mutable {
-    if (!known.ok()) return done(known.status());
-    RewrapSome(0, deadline, std::move(done));
-  });
-}
-
-void AccessOperations::RewrapSome(uint64_t count, absl::Duration deadline,
-                                  Done<uint64_t> done) {
-  const absl::StatusOr<std::vector<TableWrite>> due =
-      RewrappedRows(*access_->directory());
-  if (!due.ok()) return done(due.status());
-  if (due->empty()) return done(count);
-  const auto changed = std::make_shared<uint64_t>(0);
-  Change(
-      [changed](const AccessDirectory& known) -> absl::StatusOr<Changes> {
-        ASSIGN_OR_RETURN(std::vector<TableWrite> writes, RewrappedRows(known));
-        *changed = writes.size();
-        return Changes{std::move(writes), known.closed_by_cluster()};
-      },
-      deadline - tables_->clock()->MonotonicNow(),
-      [this, count, changed, deadline,
-       done = std::move(done)](absl::Status status) mutable {
-        if (!status.ok()) return done(std::move(status));
-        RewrapSome(count + *changed, deadline, std::move(done));
-      });
+Task<absl::StatusOr<uint64_t>> AccessOperations::Rewrap(
+    RequestContext context) {
+  CO_RETURN_IF_ERROR(co_await tables_->Refresh(context));
+  uint64_t count = 0;
+  uint64_t planned = 0;
+  const auto plan =
+      [&planned](const AccessDirectory& known) -> absl::StatusOr<Changes> {
+    ASSIGN_OR_RETURN(std::vector<TableWrite> writes, RewrappedRows(known));
+    planned = writes.size();
+    return Changes{std::move(writes), known.closed_by_cluster()};
+  };
+  while (true) {
+    CO_ASSIGN_OR_RETURN(const std::vector<TableWrite> due,
+                        RewrappedRows(*access_->directory()));
+    if (due.empty()) co_return count;
+    CO_RETURN_IF_ERROR(co_await Change(plan, context));
+    count += planned;
+  }
 }
 
 void AccessOperations::MaybeWrapPlainSecrets() {
-  constexpr absl::Duration kWrapTimeout = absl::Minutes(1);
   const DirectoryPtr known = access_->directory();
   const SecretCounts& secrets = known->secret_counts();
   const std::string current = known->master_keys().current_id();
   if (secrets.plain == 0 || secrets.locked > 0 || current.empty() ||
       !gate_->AllUseMasterKey(current) || is_wrapping_.exchange(true))
     return;
-  Rewrap(kWrapTimeout, [this](const absl::StatusOr<uint64_t>& count) {
-    is_wrapping_ = false;
-    if (count.ok())
-      return LogInfo(absl::StrCat("wrapped ", Quantity(*count, "access secret"),
-                                  " with the master key"));
-    LogWarning(
-        absl::StrCat("cannot wrap the access secrets with the master key yet: ",
-                     count.status().message()));
-  });
+  Start(WrapPlainSecrets());
+}
+
+Task<> AccessOperations::WrapPlainSecrets() {
+  const RequestContext context(tables_->clock(), absl::Minutes(1));
+  const absl::StatusOr<uint64_t> count = co_await Rewrap(context);
+  is_wrapping_ = false;
+  if (count.ok()) {
+    LogInfo(absl::StrCat("wrapped ", Quantity(*count, "access secret"),
+                         " with the master key"));
+    co_return;
+  }
+  LogWarning(
+      absl::StrCat("cannot wrap the access secrets with the master key yet: ",
+                   count.status().message()));
 }
 
 void AccessOperations::MaybeRenewRoleSecrets() {
   if (access_->directory()->secret_counts().left_out == 0) return;
-  Change(
-      [this](const AccessDirectory& known) {
-        Changes changes{{}, known.closed_by_cluster()};
-        const std::string master_key = MasterKeyForSecrets(known);
-        for (const auto& [name, user] : known.users()) {
-          if (!user->is_role() || !user->stored.text.empty()) continue;
-          AccessUser role = *user;
-          role.stored = StoredSecret::Wrap(
-              RandomText(kSecretCharacters, kSecretAlphabet),
-              known.master_keys(), master_key, absl::StrCat(kUserPrefix, name));
-          changes.writes.push_back(PutUserRow(role));
-          if (changes.writes.size() == kSecretRowsMax) break;
-        }
-        changes.keeps_keys = true;
-        return changes;
-      },
-      absl::Seconds(5),
-      [](const absl::Status& renewed) {
-        if (renewed.ok()) return;
-        LogWarning(absl::StrCat("cannot give the restored roles a secret yet: ",
-                                renewed.message()));
-      });
+  Start(RenewRoleSecrets());
 }
 
-void AccessOperations::Change(Planner planner, absl::Duration timeout,
-                              StatusDone done) {
-  const absl::Duration deadline = tables_->clock()->MonotonicNow() + timeout;
-  tables_->ChangeOwn(
-      kAccessTable,
-      [this, planner = std::move(planner)](const FoundTable& table) {
-        return Plan(planner, table);
-      },
-      timeout,
-      [this, deadline, done = std::move(done)](absl::Status status) mutable {
-        if (!status.ok()) return done(std::move(status));
-        tables_->router().AwaitCommitted(
-            deadline - tables_->clock()->MonotonicNow(), std::move(done));
-      });
+Task<> AccessOperations::RenewRoleSecrets() {
+  const auto plan = [this](const AccessDirectory& known) {
+    Changes changes{{}, known.closed_by_cluster()};
+    const std::string master_key = MasterKeyForSecrets(known);
+    for (const auto& [name, user] : known.users()) {
+      if (!user->is_role() || !user->stored.text.empty()) continue;
+      AccessUser role = *user;
+      role.stored = StoredSecret::Wrap(
+          RandomText(kSecretCharacters, kSecretAlphabet), known.master_keys(),
+          master_key, absl::StrCat(kUserPrefix, name));
+      changes.writes.push_back(PutUserRow(role));
+      if (changes.writes.size() == kSecretRowsMax) break;
+    }
+    changes.keeps_keys = true;
+    return changes;
+  };
+  const RequestContext context(tables_->clock(), absl::Seconds(5));
+  const absl::Status renewed = co_await Change(plan, context);
+  if (renewed.ok()) co_return;
+  LogWarning(absl::StrCat("cannot give the restored roles a secret yet: ",
+                          renewed.message()));
+}
+
+Task<absl::Status> AccessOperations::Change(Planner planner,
+                                            RequestContext context) {
+  const auto plan = [&](const FoundTable& table) {
+    return Plan(planner, table);
+  };
+  CO_RETURN_IF_ERROR(co_await tables_->ChangeOwn(kAccessTable, plan, context));
+  co_await tables_->router().AwaitCommitted(context);
+  co_return absl::OkStatus();
 }
 
 absl::StatusOr<std::vector<TableWrite>> AccessOperations::Plan(

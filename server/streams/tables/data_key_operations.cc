@@ -64,22 +64,26 @@ TableWrite PutKey(TableNumber table, const std::string& name,
 }  // namespace
 
 absl::StatusOr<DataKeyPtr> DataKeyOperations::KeyFor(StreamId stream) {
-  ASSIGN_OR_RETURN(const DataKeys::Current current, keys_->CurrentOf(stream));
+  ASSIGN_OR_RETURN(const DataKeys::Current current,
+                   parts_.keys->CurrentOf(stream));
   if (current.key != nullptr)
     RETURN_IF_ERROR(MaybeReportUses(stream, *current.key));
   if (!current.is_due) return current.key;
   {
     absl::MutexLock lock(&mu_);
     if (renewing_.contains(stream) ||
-        tables_->clock()->MonotonicNow() < paused_until_)
+        parts_.tables->clock()->MonotonicNow() < paused_until_)
       return current.key;
   }
-  Renew(stream, [stream](const absl::Status& made) {
-    if (made.ok()) return;
-    LogWarning(absl::StrCat("cannot rotate the data key of stream number ",
-                            stream.value(), " yet: ", made.message()));
-  });
+  Start(Rotate(stream));
   return current.key;
+}
+
+Task<> DataKeyOperations::Rotate(StreamId stream) {
+  const absl::Status made = co_await Renew(stream);
+  if (made.ok()) co_return;
+  LogWarning(absl::StrCat("cannot rotate the data key of stream number ",
+                          stream.value(), " yet: ", made.message()));
 }
 
 absl::StatusOr<Encryption> DataKeyOperations::EncryptionFor(
@@ -88,13 +92,13 @@ absl::StatusOr<Encryption> DataKeyOperations::EncryptionFor(
   ASSIGN_OR_RETURN(encryption.key, KeyFor(stream.id));
   encryption.form = FormFor(stream);
   encryption.may_be_throttled =
-      rates_->limit_any() && rates_->LimitsStream(stream.name);
+      parts_.rates->limit_any() && parts_.rates->LimitsStream(stream.name);
   return encryption;
 }
 
 void DataKeyOperations::CountUses(StreamId stream, const DataKey& key,
                                   uint64_t count) {
-  const absl::Duration now = tables_->clock()->MonotonicNow();
+  const absl::Duration now = parts_.tables->clock()->MonotonicNow();
   absl::MutexLock lock(&mu_);
   if (unreported_.size() > 2 * unreported_swept_at_) {
     absl::erase_if(unreported_, [now](const auto& entry) {
@@ -120,36 +124,36 @@ absl::Status DataKeyOperations::MaybeReportUses(StreamId stream,
     count = found->second.count;
     is_reporting = std::exchange(found->second.is_reporting, true);
   }
-  const std::string name = DataKeyRowName(stream, key.number());
-  // A report that fails may have been stored. Counting it twice is harmless.
-  const auto on_reported = [this, stream, count, number = key.number()](
-                               const absl::Status& reported) {
-    absl::MutexLock lock(&mu_);
-    const auto found = unreported_.find(stream);
-    if (found == unreported_.end() || found->second.key != number) return;
-    if (reported.ok()) found->second.count -= count;
-    found->second.is_reporting = false;
-  };
-  if (!is_reporting) {
-    tables_->ChangeOwn(
-        kDataKeyTable,
-        [this, name, count](const FoundTable& table) {
-          return PlanUses(table, name, count);
-        },
-        kRenewTimeout, on_reported);
-  }
+  if (!is_reporting) Start(ReportUses(stream, key.number(), count));
   if (count < kUnreportedUsesMax) return absl::OkStatus();
   return MakeError(
       ErrorReason::kNoLeader,
-      absl::StrCat("this node has used the data key ", name, " ", count,
+      absl::StrCat("this node has used the data key ",
+                   DataKeyRowName(stream, key.number()), " ", count,
                    " times since it last reached the meta group; the limit is ",
                    kUnreportedUsesMax, "; nothing was written, so retry"));
+}
+
+Task<> DataKeyOperations::ReportUses(StreamId stream, DataKeyNumber key,
+                                     uint64_t count) {
+  const auto plan = [&](const FoundTable& table) {
+    return PlanUses(table, DataKeyRowName(stream, key), count);
+  };
+  const RequestContext context(parts_.tables->clock(), kRenewTimeout);
+  const absl::Status reported =
+      co_await parts_.tables->ChangeOwn(kDataKeyTable, plan, context);
+  absl::MutexLock lock(&mu_);
+  const auto found = unreported_.find(stream);
+  if (found == unreported_.end() || found->second.key != key) co_return;
+  // A report that fails may have been stored. Counting it twice is harmless.
+  if (reported.ok()) found->second.count -= count;
+  found->second.is_reporting = false;
 }
 
 std::vector<TableWrite> DataKeyOperations::PlanUses(const FoundTable& table,
                                                     const std::string& name,
                                                     uint64_t uses) const {
-  const std::optional<StoredItem> item = tables_->Get(table.number, name);
+  const std::optional<StoredItem> item = parts_.tables->Get(table.number, name);
   v1::DataKeyRow row;
   if (!item.has_value() || !row.ParseFromString(*item->bytes)) return {};
   row.set_uses(row.uses() + uses);
@@ -162,58 +166,56 @@ Encryption::Form DataKeyOperations::FormFor(const Stream& stream) const {
              : Encryption::Form::kBundles;
 }
 
-void DataKeyOperations::Renew(StreamId stream, StatusDone done) {
-  {
-    absl::MutexLock lock(&mu_);
-    std::vector<StatusDone>& callers = renewing_[stream];
-    callers.push_back(std::move(done));
-    if (callers.size() > 1) return;
-  }
-  Ensure(stream, kRenewTimeout, [this, stream](const absl::Status& status) {
-    OnRenewed(stream, status);
-  });
+Task<absl::Status> DataKeyOperations::Renew(StreamId stream) {
+  const auto begin = [this, stream](Resume<absl::Status> resume) {
+    {
+      absl::MutexLock lock(&mu_);
+      std::vector<Resume<absl::Status>>& callers = renewing_[stream];
+      callers.push_back(std::move(resume));
+      if (callers.size() > 1) return;
+    }
+    Start(RenewForCallers(stream));
+  };
+  co_return co_await Suspend<absl::Status>(begin);
 }
 
-void DataKeyOperations::OnRenewed(StreamId stream, const absl::Status& status) {
-  std::vector<StatusDone> callers;
+Task<> DataKeyOperations::RenewForCallers(StreamId stream) {
+  const RequestContext context(parts_.tables->clock(), kRenewTimeout);
+  const absl::Status status = co_await Ensure(stream, context);
+  std::vector<Resume<absl::Status>> callers;
   {
     absl::MutexLock lock(&mu_);
     callers = std::move(renewing_.extract(stream).mapped());
     if (!status.ok())
-      paused_until_ = tables_->clock()->MonotonicNow() + kRenewPause;
+      paused_until_ = parts_.tables->clock()->MonotonicNow() + kRenewPause;
   }
-  for (StatusDone& done : callers) done(status);
+  for (Resume<absl::Status>& resume : callers) resume(status);
 }
 
-void DataKeyOperations::Ensure(StreamId stream, absl::Duration timeout,
-                               StatusDone done) {
-  const absl::Duration deadline = tables_->clock()->MonotonicNow() + timeout;
-  tables_->ChangeOwn(
-      kDataKeyTable,
-      [this, stream](const FoundTable& table) {
-        return PlanKey(table, stream);
-      },
-      timeout,
-      [this, deadline, done = std::move(done)](absl::Status made) mutable {
-        if (!made.ok()) return done(std::move(made));
-        // The next put on this node must find the key.
-        tables_->Refresh(deadline - tables_->clock()->MonotonicNow(),
-                         std::move(done));
-      });
+Task<absl::Status> DataKeyOperations::Ensure(StreamId stream,
+                                             RequestContext context) {
+  const auto plan = [&](const FoundTable& table) {
+    return PlanKey(table, stream);
+  };
+  CO_RETURN_IF_ERROR(
+      co_await parts_.tables->ChangeOwn(kDataKeyTable, plan, context));
+  // The next put on this node must find the key.
+  co_return co_await parts_.tables->Refresh(context);
 }
 
 absl::StatusOr<std::vector<TableWrite>> DataKeyOperations::PlanKey(
     const FoundTable& table, StreamId stream) const {
   // Read first: if another node adds a key after this, the write conflicts.
   const std::vector<FoundItem> newest =
-      tables_
+      parts_.tables
           ->List({.table = table.number,
                   .from = DataKeyRowPrefix(stream),
                   .to = RowsAfter(stream),
                   .backwards = true,
                   .items_max = 1})
           .items;
-  ASSIGN_OR_RETURN(const DataKeys::Current current, keys_->CurrentOf(stream));
+  ASSIGN_OR_RETURN(const DataKeys::Current current,
+                   parts_.keys->CurrentOf(stream));
   if (!current.is_due) return std::vector<TableWrite>();
   const DataKeyNumber number =
       newest.empty() ? 1 : ParseDataKeyRowName(newest[0].key).number + 1;
@@ -229,40 +231,42 @@ v1::DataKeyRow DataKeyOperations::NewRow(const std::string& name,
   v1::DataKeyRow row;
   row.set_master_key(master_keys.current_id());
   row.set_secret(master_keys.Wrap(secret, name));
-  row.set_created_ms(absl::ToUnixMillis(tables_->clock()->WallNow()));
+  row.set_created_ms(absl::ToUnixMillis(parts_.tables->clock()->WallNow()));
   return row;
 }
 
 void DataKeyOperations::RemoveOutlived() {
-  const std::optional<FoundTable> table = tables_->Find(kDataKeyTable);
+  const std::optional<FoundTable> table = parts_.tables->Find(kDataKeyTable);
   if (!table.has_value() || Outlived(*table).empty()) return;
-  tables_->ChangeOwn(
-      kDataKeyTable,
-      [this](const FoundTable& fresh) { return Outlived(fresh); },
-      kRemoveTimeout,
-      [](const absl::Status& removed) {
-        if (removed.ok()) return;
-        LogWarning(absl::StrCat("cannot remove unused data keys yet: ",
-                                removed.message()));
-      });
+  Start(RemoveOutlivedRows());
+}
+
+Task<> DataKeyOperations::RemoveOutlivedRows() {
+  const auto plan = [this](const FoundTable& table) { return Outlived(table); };
+  const RequestContext context(parts_.tables->clock(), kRemoveTimeout);
+  const absl::Status removed =
+      co_await parts_.tables->ChangeOwn(kDataKeyTable, plan, context);
+  if (removed.ok()) co_return;
+  LogWarning(
+      absl::StrCat("cannot remove unused data keys yet: ", removed.message()));
 }
 
 // A stream's newest key stays, so that its number is never used again. A key
 // stays as long as its dictionary, which later keys may have used.
 std::vector<TableWrite> DataKeyOperations::Outlived(
     const FoundTable& table) const {
-  const ExpiryTime now = tables_->clock()->ExpiryNow();
+  const ExpiryTime now = parts_.tables->clock()->ExpiryNow();
   std::vector<TableWrite> removals;
   ItemRange range = {.table = table.number, .items_max = 2};
   while (removals.size() < kChangesMax) {
-    const std::vector<FoundItem> rows = tables_->List(range).items;
+    const std::vector<FoundItem> rows = parts_.tables->List(range).items;
     if (rows.empty()) break;
     const StreamId stream = ParseDataKeyRowName(rows[0].key).stream;
     const bool is_replaced =
         KeyRowOf(rows[0]).dictionary().empty() && rows.size() == 2 &&
         ParseDataKeyRowName(rows[1].key).stream == stream &&
         IsCreatedBefore(KeyRowOf(rows[1]), now.Before(kOutlivedAfter).now());
-    if (!is_replaced && catalog_->Find(stream) != nullptr) {
+    if (!is_replaced && parts_.catalog->Find(stream) != nullptr) {
       range.from = RowsAfter(stream);
       continue;
     }
@@ -274,7 +278,7 @@ std::vector<TableWrite> DataKeyOperations::Outlived(
 }
 
 absl::Status DataKeyOperations::CheckCanEncrypt() const {
-  return gate_->CheckCanEncrypt(keys_->master_keys());
+  return parts_.gate->CheckCanEncrypt(parts_.keys->master_keys());
 }
 
 // Only a stream that an earlier release has encrypted without a master key gets
@@ -282,85 +286,70 @@ absl::Status DataKeyOperations::CheckCanEncrypt() const {
 // working while they get their master key.
 absl::StatusOr<MasterKeys> DataKeyOperations::MasterKeysFor(
     StreamId stream, const std::vector<FoundItem>& newest) const {
-  MasterKeys own = keys_->master_keys();
+  MasterKeys own = parts_.keys->master_keys();
   const bool has_own = !own.current_id().empty();
   if (!newest.empty() && KeyRowOf(newest[0]).master_key().empty())
-    return gate_->AllUseMasterKey(own.current_id()) ? own : MasterKeys();
+    return parts_.gate->AllUseMasterKey(own.current_id()) ? own : MasterKeys();
   if (has_own) return own;
   // Release 0.1 marked streams as encrypted, and gave them no key.
-  const auto found = catalog_->Find(stream);
+  const auto found = parts_.catalog->Find(stream);
   if (newest.empty() && found != nullptr && IsEncrypted(*found) &&
       !found->compresses_encrypted.has_value())
     return own;
-  return gate_->CheckCanEncrypt(own);
+  return parts_.gate->CheckCanEncrypt(own);
 }
 
-struct DataKeyOperations::Rewrapping {
-  TableNumber table = 0;
-  absl::Duration deadline;
+Task<absl::StatusOr<uint64_t>> DataKeyOperations::Rewrap(
+    RequestContext context) {
+  const absl::Duration patience =
+      std::min(2 * kSilenceMax, context.TimeLeft() / 2);
+  CO_RETURN_IF_ERROR(co_await AwaitSameMasterKey(patience));
+  CO_ASSIGN_OR_RETURN(const FoundTable table,
+                      co_await parts_.tables->OpenOwn(kDataKeyTable, context));
   uint64_t rewrapped = 0;
-  Done<uint64_t> done;
-};
-
-void DataKeyOperations::Rewrap(absl::Duration timeout, Done<uint64_t> done) {
-  auto work = std::make_shared<Rewrapping>();
-  work->deadline = tables_->clock()->MonotonicNow() + timeout;
-  work->done = std::move(done);
-  BeginRewrap(work, std::min(2 * kSilenceMax, timeout / 2));
-}
-
-void DataKeyOperations::BeginRewrap(const std::shared_ptr<Rewrapping>& work,
-                                    absl::Duration patience) {
-  constexpr absl::Duration kPause = absl::Milliseconds(100);
-  absl::Status agreed = gate_->CheckNoOtherMasterKey(current_master_key());
-  if (!agreed.ok()) {
-    if (patience < kPause) return work->done(std::move(agreed));
-    timers_->After(kPause, [this, work, left = patience - kPause] {
-      BeginRewrap(work, left);
-    });
-    return;
+  while (true) {
+    CO_ASSIGN_OR_RETURN(std::vector<TableWrite> writes,
+                        RewrappedKeys(table.number));
+    const size_t count = writes.size();
+    if (count == 0) co_return rewrapped;
+    CO_ASSIGN_OR_RETURN(
+        const std::vector<WriteConflict> conflicts,
+        co_await parts_.tables->Write(std::move(writes), context));
+    if (conflicts.empty()) rewrapped += count;
+    CO_RETURN_IF_ERROR(co_await parts_.tables->Refresh(context));
   }
-  tables_->OpenOwn(kDataKeyTable,
-                   work->deadline - tables_->clock()->MonotonicNow(),
-                   [this, work](const absl::StatusOr<FoundTable>& table) {
-                     if (!table.ok()) return work->done(table.status());
-                     work->table = table->number;
-                     RewrapSome(work);
-                   });
 }
 
-void DataKeyOperations::RewrapSome(const std::shared_ptr<Rewrapping>& work) {
-  const MasterKeys master_keys = keys_->master_keys();
+Task<absl::Status> DataKeyOperations::AwaitSameMasterKey(
+    absl::Duration patience) const {
+  constexpr absl::Duration kPause = absl::Milliseconds(100);
+  for (;; patience -= kPause) {
+    absl::Status agreed =
+        parts_.gate->CheckNoOtherMasterKey(current_master_key());
+    if (agreed.ok() || patience < kPause) co_return agreed;
+    co_await parts_.timers->Sleep(kPause);
+  }
+}
+
+absl::StatusOr<std::vector<TableWrite>> DataKeyOperations::RewrappedKeys(
+    TableNumber table) const {
+  const MasterKeys master_keys = parts_.keys->master_keys();
   std::vector<TableWrite> writes;
-  for (const FoundItem& found : tables_->List(AllOf(work->table)).items) {
+  for (const FoundItem& found : parts_.tables->List(AllOf(table)).items) {
     v1::DataKeyRow row;
     if (!row.ParseFromString(*found.item.bytes) ||
         row.master_key() == master_keys.current_id()) {
       continue;
     }
-    const absl::StatusOr<std::string> secret =
-        master_keys.Unwrap(row.secret(), row.master_key(), found.key);
-    if (!secret.ok()) return work->done(secret.status());
-    row.set_secret(master_keys.Wrap(*secret, found.key));
+    ASSIGN_OR_RETURN(
+        const std::string secret,
+        master_keys.Unwrap(row.secret(), row.master_key(), found.key));
+    row.set_secret(master_keys.Wrap(secret, found.key));
     row.set_master_key(master_keys.current_id());
-    writes.push_back(PutKey(work->table, found.key, found.item.version, row));
+    writes.push_back(PutKey(table, found.key, found.item.version, row));
     if (writes.size() == kChangesMax) break;
   }
-  if (writes.empty()) return work->done(work->rewrapped);
-  const auto left = [this, work] {
-    return work->deadline - tables_->clock()->MonotonicNow();
-  };
-  tables_->Write(
-      writes, left(),
-      [this, work, left, count = writes.size()](
-          const absl::StatusOr<std::vector<WriteConflict>>& conflicts) {
-        if (!conflicts.ok()) return work->done(conflicts.status());
-        if (conflicts->empty()) work->rewrapped += count;
-        tables_->Refresh(left(), [this, work](absl::Status status) {
-          if (!status.ok()) return work->done(std::move(status));
-          RewrapSome(work);
-        });
-      });
+  return writes;
 }
 
 }  // namespace trireme

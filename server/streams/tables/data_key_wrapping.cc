@@ -10,7 +10,7 @@ namespace trireme {
 
 std::set<StreamId> DataKeyWrapping::StreamsWithPlainKeys() {
   uint64_t bytes = 0;
-  stored_->Read([&](const ItemTables& all) {
+  parts_.stored->Read([&](const ItemTables& all) {
     if (const auto* const table = all.Find(kDataKeyTable))
       bytes = table->second.bytes;
   });
@@ -19,7 +19,7 @@ std::set<StreamId> DataKeyWrapping::StreamsWithPlainKeys() {
     if (bytes == table_bytes_) return streams_;
   }
   std::set<StreamId> streams;
-  stored_->Read([&](const ItemTables& all) {
+  parts_.stored->Read([&](const ItemTables& all) {
     if (const auto* const table = all.Find(kDataKeyTable))
       bytes = table->second.bytes;
     for (const PlainDataKey& key : PlainDataKeysOf(all))
@@ -34,35 +34,38 @@ std::set<StreamId> DataKeyWrapping::StreamsWithPlainKeys() {
 std::vector<std::string> DataKeyWrapping::UnprotectedStreams() {
   std::vector<std::string> names;
   for (const StreamId id : StreamsWithPlainKeys()) {
-    if (const auto stream = catalog_->Find(id)) names.push_back(stream->name);
+    if (const auto stream = parts_.catalog->Find(id))
+      names.push_back(stream->name);
   }
   return names;
 }
 
 void DataKeyWrapping::MaybeWrapPlainKeys() {
   if (StreamsWithPlainKeys().empty()) return;
-  const MasterKeys master_keys = keys_->master_keys();
+  const MasterKeys master_keys = parts_.keys->master_keys();
   const std::string current = master_keys.current_id();
-  if (current.empty() || !gate_->AllUseMasterKey(current)) return;
-  tables_->ChangeOwn(
-      kDataKeyTable,
-      [this, master_keys](const FoundTable& /*table*/) {
-        return WrappedRows(master_keys);
-      },
-      absl::Seconds(5),
-      [](const absl::Status& wrapped) {
-        if (wrapped.ok()) return;
-        LogWarning(
-            absl::StrCat("cannot wrap the data keys with the master key yet: ",
-                         wrapped.message()));
-      });
+  if (current.empty() || !parts_.gate->AllUseMasterKey(current)) return;
+  Start(WrapPlainKeys(master_keys));
+}
+
+Task<> DataKeyWrapping::WrapPlainKeys(MasterKeys master_keys) {
+  const auto plan = [&](const FoundTable& /*table*/) {
+    return WrappedRows(master_keys);
+  };
+  const RequestContext context(parts_.tables->clock(), absl::Seconds(5));
+  const absl::Status wrapped =
+      co_await parts_.tables->ChangeOwn(kDataKeyTable, plan, context);
+  if (wrapped.ok()) co_return;
+  LogWarning(absl::StrCat("cannot wrap the data keys with the master key yet: ",
+                          wrapped.message()));
 }
 
 std::vector<TableWrite> DataKeyWrapping::WrappedRows(
     const MasterKeys& master_keys) const {
   constexpr size_t kRowsMax = 100;  // Of one command.
   std::vector<PlainDataKey> plain;
-  stored_->Read([&](const ItemTables& all) { plain = PlainDataKeysOf(all); });
+  parts_.stored->Read(
+      [&](const ItemTables& all) { plain = PlainDataKeysOf(all); });
   std::vector<TableWrite> writes;
   for (PlainDataKey& key : plain) {
     key.row.set_secret(master_keys.Wrap(key.row.secret(), key.name));

@@ -35,120 +35,94 @@ std::optional<OutletLabels> OutletLabelOperations<Outlet>::Find(
 }
 
 template <typename Outlet>
-void OutletLabelOperations<Outlet>::Change(
-    const StreamAddress& outlet, absl::Duration timeout,
-    typename OutletTable<Outlet>::Change change, StatusDone done) {
-  const auto id = ResolveOutlet(Outlet::kKind, outlet.arn, router_->account());
-  if (!id.ok()) return done(id.status());
-  outlets_->Update(std::string(*id), std::move(change), timeout,
-                   std::move(done));
+Task<absl::Status> OutletLabelOperations<Outlet>::Change(
+    absl::string_view arn, typename OutletTable<Outlet>::Change change,
+    RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const absl::string_view id,
+                      ResolveOutlet(Outlet::kKind, arn, router_->account()));
+  co_return co_await outlets_->Update(std::string(id), std::move(change),
+                                      context);
 }
 
 template <typename Outlet>
-void OutletLabelOperations<Outlet>::FindFresh(const StreamAddress& outlet,
-                                              absl::Duration timeout,
-                                              Done<Outlet> done) {
-  const auto id = ResolveOutlet(Outlet::kKind, outlet.arn, router_->account());
-  if (!id.ok()) return done(id.status());
-  router_->Refresh(timeout,
-                   [this, id = std::string(*id), arn = std::string(outlet.arn),
-                    done = std::move(done)](const absl::Status& fresh) mutable {
-                     if (!fresh.ok()) return done(fresh);
-                     std::optional<Outlet> found = outlets_->Find(id);
-                     if (!found)
-                       return done(OutletNotFound(Outlet::kKind, arn));
-                     done(*std::move(found));
-                   });
+Task<absl::StatusOr<Outlet>> OutletLabelOperations<Outlet>::FindFresh(
+    absl::string_view arn, RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const absl::string_view id,
+                      ResolveOutlet(Outlet::kKind, arn, router_->account()));
+  CO_RETURN_IF_ERROR(co_await router_->Refresh(context));
+  std::optional<Outlet> found = outlets_->Find(id);
+  if (!found) co_return OutletNotFound(Outlet::kKind, arn);
+  co_return *std::move(found);
 }
 
 template <typename Outlet>
-void OutletLabelOperations<Outlet>::AddTags(const AddTagsRequest& request,
-                                            absl::Duration timeout,
-                                            StatusDone done) {
+Task<absl::Status> OutletLabelOperations<Outlet>::AddTags(
+    AddTagsRequest request, RequestContext context) {
   Violations violations;
   CheckTags(request.tags, &violations);
-  if (!violations.empty()) return done(violations.ToStatus());
-  Change(
-      request.stream, timeout,
-      [tags = request.tags,
-       account = router_->account()](decltype(Outlet::row)* row) {
-        RETURN_IF_ERROR(CheckTagTexts(tags));
-        for (const auto& [key, value] : tags)
-          (*row->mutable_tags())[key] = value;
-        return CheckTagCount(row->tags().size(),
-                             absl::AsciiStrToLower(Outlet::kKind.title),
-                             row->name(), account);
-      },
-      std::move(done));
+  CO_RETURN_IF_ERROR(violations.ToStatus());
+  const auto add = [&](decltype(Outlet::row)* row) {
+    RETURN_IF_ERROR(CheckTagTexts(request.tags));
+    for (const auto& [key, value] : request.tags)
+      (*row->mutable_tags())[key] = value;
+    return CheckTagCount(row->tags().size(),
+                         absl::AsciiStrToLower(Outlet::kKind.title),
+                         row->name(), router_->account());
+  };
+  co_return co_await Change(request.stream.arn, add, context);
 }
 
 template <typename Outlet>
-void OutletLabelOperations<Outlet>::RemoveTags(const RemoveTagsRequest& request,
-                                               absl::Duration timeout,
-                                               StatusDone done) {
+Task<absl::Status> OutletLabelOperations<Outlet>::RemoveTags(
+    RemoveTagsRequest request, RequestContext context) {
   Violations violations;
   CheckTagKeys(request.keys, &violations);
-  if (!violations.empty()) return done(violations.ToStatus());
-  Change(
-      request.stream, timeout,
-      [keys = request.keys](decltype(Outlet::row)* row) {
-        RETURN_IF_ERROR(CheckTagKeyTexts(keys));
-        for (const std::string& key : keys) row->mutable_tags()->erase(key);
-        return absl::OkStatus();
-      },
-      std::move(done));
+  CO_RETURN_IF_ERROR(violations.ToStatus());
+  const auto remove = [&](decltype(Outlet::row)* row) {
+    RETURN_IF_ERROR(CheckTagKeyTexts(request.keys));
+    for (const std::string& key : request.keys) row->mutable_tags()->erase(key);
+    return absl::OkStatus();
+  };
+  co_return co_await Change(request.stream.arn, remove, context);
 }
 
 template <typename Outlet>
-void OutletLabelOperations<Outlet>::ListTags(const ListTagsRequest& request,
-                                             absl::Duration timeout,
-                                             Done<ListTagsResponse> done) {
-  FindFresh(request.stream, timeout,
-            [done = std::move(done)](absl::StatusOr<Outlet> found) mutable {
-              if (!found.ok()) return done(found.status());
-              const auto& tags = found->row.tags();
-              done(ListTagsResponse{Tags(tags.begin(), tags.end()), false});
-            });
+Task<absl::StatusOr<ListTagsResponse>> OutletLabelOperations<Outlet>::ListTags(
+    ListTagsRequest request, RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const Outlet found,
+                      co_await FindFresh(request.stream.arn, context));
+  const auto& tags = found.row.tags();
+  co_return ListTagsResponse{Tags(tags.begin(), tags.end()), false};
 }
 
 template <typename Outlet>
-void OutletLabelOperations<Outlet>::PutPolicy(const PutPolicyRequest& request,
-                                              absl::Duration timeout,
-                                              StatusDone done) {
-  absl::Status checked = CheckPolicy(request);
-  if (!checked.ok()) return done(std::move(checked));
-  Change(
-      request.resource, timeout,
-      [policy = std::string(request.policy)](decltype(Outlet::row)* row) {
-        row->set_policy(policy);
-        return absl::OkStatus();
-      },
-      std::move(done));
+Task<absl::Status> OutletLabelOperations<Outlet>::PutPolicy(
+    PutPolicyRequest request, RequestContext context) {
+  CO_RETURN_IF_ERROR(CheckPolicy(request));
+  const auto put = [&](decltype(Outlet::row)* row) {
+    row->set_policy(std::string(request.policy));
+    return absl::OkStatus();
+  };
+  co_return co_await Change(request.resource.arn, put, context);
 }
 
 template <typename Outlet>
-void OutletLabelOperations<Outlet>::GetPolicy(const StreamAddress& resource,
-                                              absl::Duration timeout,
-                                              Done<std::string> done) {
-  FindFresh(resource, timeout,
-            [done = std::move(done)](absl::StatusOr<Outlet> found) mutable {
-              if (!found.ok()) return done(found.status());
-              done(PolicyOrNone(found->row.policy()));
-            });
+Task<absl::StatusOr<std::string>> OutletLabelOperations<Outlet>::GetPolicy(
+    StreamAddress resource, RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const Outlet found,
+                      co_await FindFresh(resource.arn, context));
+  co_return PolicyOrNone(found.row.policy());
 }
 
 template <typename Outlet>
-void OutletLabelOperations<Outlet>::DeletePolicy(const StreamAddress& resource,
-                                                 absl::Duration timeout,
-                                                 StatusDone done) {
-  Change(
-      resource, timeout,
-      [arn = std::string(resource.arn)](decltype(Outlet::row)* row) {
-        if (row->policy().empty()) return NoPolicy(arn);
-        row->clear_policy();
-        return absl::OkStatus();
-      },
-      std::move(done));
+Task<absl::Status> OutletLabelOperations<Outlet>::DeletePolicy(
+    StreamAddress resource, RequestContext context) {
+  const auto remove = [&](decltype(Outlet::row)* row) {
+    if (row->policy().empty()) return NoPolicy(resource.arn);
+    row->clear_policy();
+    return absl::OkStatus();
+  };
+  co_return co_await Change(resource.arn, remove, context);
 }
 
 template class OutletLabelOperations<Queue>;

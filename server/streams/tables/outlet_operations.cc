@@ -1,7 +1,6 @@
 #include "server/streams/tables/outlet_operations.h"
 
 #include <map>
-#include <memory>
 #include <optional>
 #include <utility>
 
@@ -34,142 +33,99 @@ FoundOutlet<Outlet> OutletOperations<Outlet>::WithStream(Outlet outlet) const {
 }
 
 template <typename Outlet>
-void OutletOperations<Outlet>::Add(Outlet outlet, const StreamAddress& address,
-                                   bool only_new_records, Check check,
-                                   absl::Duration timeout,
-                                   Done<Found> done) const {
-  const auto ref = ResolveStream(address, router_->account());
-  if (!ref.ok()) return done(ref.status());
-  const absl::Duration deadline = clock_->MonotonicNow() + timeout;
-  router_->FindFresh(
-      *ref, timeout,
-      [this, deadline, only_new_records, outlet = std::move(outlet),
-       check = std::move(check),
-       done = std::move(done)](absl::StatusOr<StreamPtr> found) mutable {
-        if (!found.ok()) return done(found.status());
-        const StreamPtr stream = *std::move(found);
-        logs_->AwaitFresh(
-            only_new_records ? LogsOf(*stream) : std::vector<LogPlace>(),
-            deadline - clock_->MonotonicNow(),
-            [this, deadline, only_new_records, stream,
-             outlet = std::move(outlet), check = std::move(check),
-             done = std::move(done)](const absl::Status& fresh) mutable {
-              if (!fresh.ok()) return done(fresh);
-              if (only_new_records) {
-                *outlet.row.mutable_start_positions() =
-                    NewestPositions(*logs_, *stream);
-              }
-              AddTo(stream, std::move(outlet), std::move(check),
-                    deadline - clock_->MonotonicNow(), std::move(done));
-            });
-      });
-}
-
-template <typename Outlet>
-void OutletOperations<Outlet>::AddTo(const StreamPtr& stream, Outlet outlet,
-                                     Check check, absl::Duration timeout,
-                                     Done<Found> done) const {
+Task<absl::StatusOr<FoundOutlet<Outlet>>> OutletOperations<Outlet>::Add(
+    Outlet outlet, StreamAddress address, bool only_new_records, Check check,
+    RequestContext context) const {
+  CO_ASSIGN_OR_RETURN(const StreamRef ref,
+                      ResolveStream(address, router_->account()));
+  CO_ASSIGN_OR_RETURN(const StreamPtr stream,
+                      co_await router_->FindFresh(ref, context));
+  if (only_new_records) {
+    CO_RETURN_IF_ERROR(co_await logs_->AwaitFresh(LogsOf(*stream), context));
+    *outlet.row.mutable_start_positions() = NewestPositions(*logs_, *stream);
+  }
   outlet.row.set_stream_id(stream->id.value());
   outlet.row.set_created_ms(absl::ToUnixMillis(clock_->WallNow()));
-  outlets_->Add(
-      outlet,
-      [stream, check = std::move(check)](const std::vector<Outlet>& outlets) {
-        return check(*stream, outlets);
-      },
-      timeout,
-      [stream, outlet,
-       done = std::move(done)](const absl::Status& added) mutable {
-        if (!added.ok()) return done(added);
-        done(Found{std::move(outlet), stream->name, stream->created});
-      });
+  const auto check_all = [&](const std::vector<Outlet>& outlets) {
+    return check(*stream, outlets);
+  };
+  CO_RETURN_IF_ERROR(co_await outlets_->Add(outlet, check_all, context));
+  co_return Found{std::move(outlet), stream->name, stream->created};
 }
 
 template <typename Outlet>
-void OutletOperations<Outlet>::Change(
+Task<absl::StatusOr<FoundOutlet<Outlet>>> OutletOperations<Outlet>::Change(
     absl::string_view arn, typename OutletTable<Outlet>::Change change,
-    absl::Duration timeout, Done<Found> done) const {
-  const absl::StatusOr<std::string> id = Resolve(arn);
-  if (!id.ok()) return done(id.status());
-  const auto changed = std::make_shared<Outlet>(Outlet{*id, {}});
-  outlets_->Update(
-      *id,
-      [changed, change = std::move(change)](decltype(Outlet::row)* row) {
-        if (row->status() == static_cast<uint32_t>(OutletStatus::kDeleting)) {
-          return MakeError(
-              ErrorReason::kResourceInUse,
-              absl::StrCat("cannot change ",
-                           absl::AsciiStrToLower(Outlet::kKind.title), " '",
-                           row->name(), "': it is being deleted"));
-        }
-        RETURN_IF_ERROR(change(row));
-        if (row->status() == static_cast<uint32_t>(OutletStatus::kActive))
-          row->set_status(static_cast<uint32_t>(OutletStatus::kUpdating));
-        changed->row = *row;
-        return absl::OkStatus();
-      },
-      timeout,
-      [this, changed,
-       done = std::move(done)](const absl::Status& done_so) mutable {
-        if (!done_so.ok()) return done(done_so);
-        done(WithStream(*changed));
-      });
+    RequestContext context) const {
+  Outlet changed;
+  CO_ASSIGN_OR_RETURN(changed.id, Resolve(arn));
+  const auto update = [&](decltype(Outlet::row)* row) {
+    if (row->status() == static_cast<uint32_t>(OutletStatus::kDeleting)) {
+      return MakeError(
+          ErrorReason::kResourceInUse,
+          absl::StrCat("cannot change ",
+                       absl::AsciiStrToLower(Outlet::kKind.title), " '",
+                       row->name(), "': it is being deleted"));
+    }
+    RETURN_IF_ERROR(change(row));
+    if (row->status() == static_cast<uint32_t>(OutletStatus::kActive))
+      row->set_status(static_cast<uint32_t>(OutletStatus::kUpdating));
+    changed.row = *row;
+    return absl::OkStatus();
+  };
+  CO_RETURN_IF_ERROR(co_await outlets_->Update(changed.id, update, context));
+  co_return WithStream(std::move(changed));
 }
 
 template <typename Outlet>
-void OutletOperations<Outlet>::Delete(absl::string_view arn,
-                                      absl::Duration timeout,
-                                      StatusDone done) const {
-  const absl::StatusOr<std::string> id = Resolve(arn);
-  if (!id.ok()) return done(id.status());
-  outlets_->Update(
-      *id,
-      [](decltype(Outlet::row)* row) {
-        row->set_status(static_cast<uint32_t>(OutletStatus::kDeleting));
-        return absl::OkStatus();
-      },
-      timeout, std::move(done));
+Task<absl::Status> OutletOperations<Outlet>::Delete(
+    absl::string_view arn, RequestContext context) const {
+  CO_ASSIGN_OR_RETURN(const std::string id, Resolve(arn));
+  const auto mark = [](decltype(Outlet::row)* row) {
+    row->set_status(static_cast<uint32_t>(OutletStatus::kDeleting));
+    return absl::OkStatus();
+  };
+  co_return co_await outlets_->Update(id, mark, context);
 }
 
 template <typename Outlet>
-void OutletOperations<Outlet>::Describe(absl::string_view arn,
-                                        absl::Duration timeout,
-                                        Done<Found> done) const {
-  const absl::StatusOr<std::string> id = Resolve(arn);
-  if (!id.ok()) return done(id.status());
-  router_->Refresh(timeout,
-                   [this, id = *id, arn = std::string(arn),
-                    done = std::move(done)](const absl::Status& fresh) mutable {
-                     if (!fresh.ok()) return done(fresh);
-                     std::optional<Outlet> outlet = outlets_->Find(id);
-                     if (!outlet)
-                       return done(OutletNotFound(Outlet::kKind, arn));
-                     done(WithStream(*std::move(outlet)));
-                   });
+Task<absl::StatusOr<FoundOutlet<Outlet>>> OutletOperations<Outlet>::Describe(
+    absl::string_view arn, RequestContext context) const {
+  CO_ASSIGN_OR_RETURN(const std::string id, Resolve(arn));
+  CO_RETURN_IF_ERROR(co_await router_->Refresh(context));
+  std::optional<Outlet> outlet = outlets_->Find(id);
+  if (!outlet) co_return OutletNotFound(Outlet::kKind, arn);
+  co_return WithStream(*std::move(outlet));
 }
 
 template <typename Outlet>
-void OutletOperations<Outlet>::FindArn(const std::string& name,
-                                       absl::Duration timeout,
-                                       Done<std::string> done) const {
-  if (!IsResourceName(name)) return done(name);
-  router_->Refresh(timeout, [this, name, done = std::move(done)](
-                                const absl::Status& fresh) mutable {
-    if (!fresh.ok()) return done(fresh);
-    const auto found = outlets_->FindNamed(name);
-    if (!found) return done(OutletNotFound(Outlet::kKind, name));
-    done(OutletArn(Outlet::kKind, router_->account(), found->id));
-  });
+absl::StatusOr<std::string> OutletOperations<Outlet>::ArnOfNamed(
+    absl::string_view name) const {
+  const std::optional<Outlet> found = outlets_->FindNamed(name);
+  if (!found) return OutletNotFound(Outlet::kKind, name);
+  return OutletArn(Outlet::kKind, router_->account(), found->id);
 }
 
 template <typename Outlet>
-void OutletOperations<Outlet>::FindKnownArn(const std::string& name,
-                                            absl::Duration timeout,
-                                            Done<std::string> done) const {
-  const std::optional<Outlet> known =
-      IsResourceName(name) ? outlets_->FindNamed(name) : std::nullopt;
-  if (!known || known->status() == OutletStatus::kDeleting)
-    return FindArn(name, timeout, std::move(done));
-  done(OutletArn(Outlet::kKind, router_->account(), known->id));
+Task<absl::StatusOr<std::string>> OutletOperations<Outlet>::FindArn(
+    std::string name, RequestContext context) const {
+  if (!IsResourceName(name)) co_return name;
+  CO_RETURN_IF_ERROR(co_await router_->Refresh(context));
+  co_return ArnOfNamed(name);
+}
+
+template <typename Outlet>
+Task<absl::StatusOr<std::string>> OutletOperations<Outlet>::FindKnownArn(
+    std::string name, RequestContext context) const {
+  if (!IsResourceName(name)) co_return name;
+  const auto local = [&]() -> std::optional<std::string> {
+    const std::optional<Outlet> known = outlets_->FindNamed(name);
+    if (!known || known->status() == OutletStatus::kDeleting)
+      return std::nullopt;
+    return OutletArn(Outlet::kKind, router_->account(), known->id);
+  };
+  const auto fresh = [&] { return ArnOfNamed(name); };
+  co_return co_await router_->LocalOrFresh(local, fresh, context);
 }
 
 template <typename Outlet>
@@ -190,42 +146,38 @@ std::vector<std::string> OutletOperations<Outlet>::NamesOn(
 }
 
 template <typename Outlet>
-void OutletOperations<Outlet>::List(
-    const ListOutletsRequest& request, absl::Duration timeout,
-    Done<ListOutletsResponse<Outlet>> done) const {
+Task<absl::StatusOr<ListOutletsResponse<Outlet>>>
+OutletOperations<Outlet>::List(ListOutletsRequest request,
+                               RequestContext context) const {
   std::map<std::string, std::optional<absl::Time>> streams;
   for (const OutletStream& wanted : request.streams) {
-    const auto name = ResolveStreamName(wanted.stream, router_->account());
-    if (!name.ok()) return done(name.status());
-    streams.emplace(*name, wanted.created);
+    CO_ASSIGN_OR_RETURN(const auto name,
+                        ResolveStreamName(wanted.stream, router_->account()));
+    streams.emplace(name, wanted.created);
   }
   const size_t limit = request.max_results == 0
                            ? kListLimitMax
                            : static_cast<size_t>(request.max_results);
-  const auto is_wanted = [streams = std::move(streams)](const Found& found) {
+  const auto is_wanted = [&streams](const Found& found) {
     if (streams.empty()) return true;
     const auto wanted = streams.find(found.stream_name);
     return wanted != streams.end() &&
            absl::ToUnixSeconds(wanted->second.value_or(found.stream_created)) ==
                absl::ToUnixSeconds(found.stream_created);
   };
-  router_->Refresh(
-      timeout, [this, is_wanted, limit, after = std::string(request.next_token),
-                done = std::move(done)](const absl::Status& fresh) mutable {
-        if (!fresh.ok()) return done(fresh);
-        ListOutletsResponse<Outlet> response;
-        for (Outlet& outlet : outlets_->List()) {
-          if (outlet.id <= after) continue;
-          Found found = WithStream(std::move(outlet));
-          if (!is_wanted(found)) continue;
-          if (response.outlets.size() == limit) {
-            response.next_token = response.outlets.back().outlet.id;
-            break;
-          }
-          response.outlets.push_back(std::move(found));
-        }
-        done(std::move(response));
-      });
+  CO_RETURN_IF_ERROR(co_await router_->Refresh(context));
+  ListOutletsResponse<Outlet> response;
+  for (Outlet& outlet : outlets_->List()) {
+    if (outlet.id <= request.next_token) continue;
+    Found found = WithStream(std::move(outlet));
+    if (!is_wanted(found)) continue;
+    if (response.outlets.size() == limit) {
+      response.next_token = response.outlets.back().outlet.id;
+      break;
+    }
+    response.outlets.push_back(std::move(found));
+  }
+  co_return response;
 }
 
 absl::Status CheckIsNotRead(const Stream& stream,

@@ -74,6 +74,7 @@ class OutletOperations {
   Clock* const clock_;
 
  private:
+  absl::StatusOr<std::string> ArnOfNamed(absl::string_view name) const;
   Found WithStream(Outlet outlet) const;
 
   const ShardLogs* const logs_;  // Set at construction.

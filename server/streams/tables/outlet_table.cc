@@ -100,12 +100,10 @@ std::vector<Outlet> OutletTable<Outlet>::List() const {
 }
 
 template <typename Outlet>
-void OutletTable<Outlet>::Add(Outlet outlet, Check check,
-                              absl::Duration timeout, StatusDone done) const {
+Task<absl::Status> OutletTable<Outlet>::Add(Outlet outlet, Check check,
+                                            RequestContext context) const {
   const auto plan =
-      [this, tables = tables_, outlet = std::move(outlet),
-       check = std::move(check)](
-          const FoundTable& table) -> absl::StatusOr<std::vector<TableWrite>> {
+      [&](const FoundTable& table) -> absl::StatusOr<std::vector<TableWrite>> {
     const std::string name_key = NameKeyOf(outlet.row.name());
     if (const std::optional<Outlet> namesake = FindNamed(outlet.row.name())) {
       return MakeError(
@@ -116,10 +114,10 @@ void OutletTable<Outlet>::Add(Outlet outlet, Check check,
                            ? "' is still being deleted; retry in a few seconds"
                            : "' already exists"));
     }
-    RETURN_IF_ERROR(check(ListOf<Outlet>(*tables, table.number)));
+    RETURN_IF_ERROR(check(ListOf<Outlet>(*tables_, table.number)));
     // Also so that two that are made at once do not miss each other.
     const std::optional<StoredItem> next =
-        tables->Get(table.number, kNextNumberKey);
+        tables_->Get(table.number, kNextNumberKey);
     Row counted;
     if (next) RETURN_IF_ERROR(ParseStoredRow(*next->bytes, &counted));
     Outlet added = outlet;
@@ -131,47 +129,43 @@ void OutletTable<Outlet>::Add(Outlet outlet, Check check,
         {0, std::string(kNextNumberKey), next ? next->version : 0,
          WriteAction::kPut, counted.SerializeAsString()}};
   };
-  tables_->ChangeOwn(Outlet::kKind.table, plan, timeout, std::move(done));
+  co_return co_await tables_->ChangeOwn(Outlet::kKind.table, plan, context);
 }
 
 template <typename Outlet>
-void OutletTable<Outlet>::Update(const std::string& id, Change change,
-                                 absl::Duration timeout,
-                                 StatusDone done) const {
+Task<absl::Status> OutletTable<Outlet>::Update(std::string id, Change change,
+                                               RequestContext context) const {
   const auto plan =
-      [tables = tables_, id, change = std::move(change)](
-          const FoundTable& table) -> absl::StatusOr<std::vector<TableWrite>> {
+      [&](const FoundTable& table) -> absl::StatusOr<std::vector<TableWrite>> {
     const std::optional<StoredItem> item =
-        tables->Get(table.number, KeyOf<Outlet>(id));
+        tables_->Get(table.number, KeyOf<Outlet>(id));
     if (!item) {
       return OutletNotFound(Outlet::kKind,
-                            OutletArn(Outlet::kKind, tables->account(), id));
+                            OutletArn(Outlet::kKind, tables_->account(), id));
     }
     Outlet outlet{id, {}};
     RETURN_IF_ERROR(ParseStoredRow(*item->bytes, &outlet.row));
     RETURN_IF_ERROR(change(&outlet.row));
     return std::vector<TableWrite>{WriteOf(outlet, item->version)};
   };
-  tables_->ChangeOwn(Outlet::kKind.table, plan, timeout, std::move(done));
+  co_return co_await tables_->ChangeOwn(Outlet::kKind.table, plan, context);
 }
 
 template <typename Outlet>
-void OutletTable<Outlet>::Remove(const Outlet& outlet,
-                                 std::vector<std::string> keys,
-                                 absl::Duration timeout,
-                                 StatusDone done) const {
+Task<absl::Status> OutletTable<Outlet>::Remove(Outlet outlet,
+                                               std::vector<std::string> keys,
+                                               RequestContext context) const {
   keys.push_back(KeyOf<Outlet>(outlet.id));
-  const auto plan = [tables = tables_, keys = std::move(keys), id = outlet.id,
-                     name_key = NameKeyOf(outlet.row.name())](
-                        const FoundTable& table) {
+  const std::string name_key = NameKeyOf(outlet.row.name());
+  const auto plan = [&](const FoundTable& table) {
     std::vector<TableWrite> writes = RemovalsOf(keys);
     // A removal may come late, when the name belongs to another one.
-    const std::optional<StoredItem> name = tables->Get(table.number, name_key);
-    if (name && *name->bytes == id)
+    const std::optional<StoredItem> name = tables_->Get(table.number, name_key);
+    if (name && *name->bytes == outlet.id)
       writes.push_back({0, name_key, name->version, WriteAction::kRemove, ""});
     return writes;
   };
-  tables_->ChangeOwn(Outlet::kKind.table, plan, timeout, std::move(done));
+  co_return co_await tables_->ChangeOwn(Outlet::kKind.table, plan, context);
 }
 
 template <typename Outlet>
@@ -183,13 +177,10 @@ std::vector<FoundItem> OutletTable<Outlet>::ItemsBelow(
 }
 
 template <typename Outlet>
-void OutletTable<Outlet>::RemoveItems(std::vector<std::string> keys,
-                                      absl::Duration timeout,
-                                      StatusDone done) const {
-  tables_->ChangeOwn(
-      Outlet::kKind.table,
-      [keys = std::move(keys)](const FoundTable&) { return RemovalsOf(keys); },
-      timeout, std::move(done));
+Task<absl::Status> OutletTable<Outlet>::RemoveItems(
+    std::vector<std::string> keys, RequestContext context) const {
+  const auto plan = [&](const FoundTable&) { return RemovalsOf(keys); };
+  co_return co_await tables_->ChangeOwn(Outlet::kKind.table, plan, context);
 }
 
 template class OutletTable<Queue>;

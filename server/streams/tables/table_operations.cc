@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "server/base/api/replica_tasks.h"
 #include "server/base/limits/limits.h"
 #include "storage/base/errors.h"
 #include "trireme/internal/command.pb.h"
@@ -78,12 +79,12 @@ absl::Status ExplainLimit(const absl::Status& status,
   return MakeError(ErrorReason::kLimitExceeded, message());
 }
 
-v1::ItemWrite Encode(const TableWrite& write) {
+v1::ItemWrite Encode(TableWrite write) {
   v1::ItemWrite message;
   message.set_table(write.table);
-  message.set_key(write.key);
+  message.set_key(std::move(write.key));
   if (write.version.has_value()) message.set_version(*write.version);
-  if (write.action == WriteAction::kPut) message.set_put(write.item);
+  if (write.action == WriteAction::kPut) message.set_put(std::move(write.item));
   if (write.action == WriteAction::kRemove) message.set_remove(true);
   return message;
 }
@@ -92,7 +93,7 @@ v1::ItemWrite Encode(const TableWrite& write) {
 
 std::optional<FoundTable> TableOperations::Find(absl::string_view name) const {
   std::optional<FoundTable> found;
-  tables_->Read([&](const ItemTables& tables) {
+  parts_.tables->Read([&](const ItemTables& tables) {
     const auto* const table = tables.Find(name);
     if (table != nullptr) found = FoundOf(table->first, table->second);
   });
@@ -101,7 +102,7 @@ std::optional<FoundTable> TableOperations::Find(absl::string_view name) const {
 
 std::vector<std::string> TableOperations::Names() const {
   std::vector<std::string> names;
-  tables_->Read([&names](const ItemTables& tables) {
+  parts_.tables->Read([&names](const ItemTables& tables) {
     for (const auto& [number, table] : tables.by_number()) {
       names.push_back(table.head.name);
     }
@@ -112,7 +113,7 @@ std::vector<std::string> TableOperations::Names() const {
 
 std::vector<FoundTable> TableOperations::All() const {
   std::vector<FoundTable> all;
-  tables_->Read([&all](const ItemTables& tables) {
+  parts_.tables->Read([&all](const ItemTables& tables) {
     for (const auto& [number, table] : tables.by_number())
       all.push_back(FoundOf(number, table));
   });
@@ -127,7 +128,7 @@ std::optional<StoredItem> TableOperations::Get(TableNumber table,
 std::vector<std::optional<StoredItem>> TableOperations::GetAll(
     const std::vector<std::pair<TableNumber, std::string>>& items) const {
   std::vector<std::optional<StoredItem>> found;
-  tables_->Read([&](const ItemTables& tables) {
+  parts_.tables->Read([&](const ItemTables& tables) {
     for (const auto& [number, key] : items) {
       const ItemTable* const table = tables.Find(number);
       const StoredItem* const item =
@@ -140,7 +141,7 @@ std::vector<std::optional<StoredItem>> TableOperations::GetAll(
 
 FoundItems TableOperations::List(const ItemRange& range) const {
   FoundItems found;
-  tables_->Read([&](const ItemTables& tables) {
+  parts_.tables->Read([&](const ItemTables& tables) {
     const ItemTable* const table = tables.Find(range.table);
     if (table == nullptr) return;
     const auto begin = table->items.lower_bound(range.from);
@@ -159,191 +160,150 @@ FoundItems TableOperations::List(const ItemRange& range) const {
 
 TableUsage TableOperations::Usage(TableBudget budget) const {
   TableUsage usage;
-  tables_->Read(
+  parts_.tables->Read(
       [&](const ItemTables& tables) { usage = UsageOf(tables, budget); });
   return usage;
 }
 
-void TableOperations::Create(absl::string_view name, std::string definition,
-                             absl::Duration timeout, Done<FoundTable> done) {
+Task<absl::StatusOr<FoundTable>> TableOperations::Create(
+    absl::string_view name, std::string definition, RequestContext context) {
   v1::TableCommand command;
   v1::CreateTableCommand& create = *command.mutable_create_table();
   create.set_name(std::string(name));
   create.set_definition(definition);
   // The state machine counts all tables, so the limit includes the cluster's.
   if (BudgetOf(name) == TableBudget::kApplications) {
-    create.set_tables_max(quota_.tables_max +
+    create.set_tables_max(parts_.quota.tables_max +
                           Usage(TableBudget::kCluster).tables +
                           Usage(TableBudget::kSchemas).tables);
   }
-  ItemTableHead head{std::string(name), std::move(definition)};
-  Propose(std::move(command), timeout,
-          [this, head = std::move(head), done = std::move(done)](
-              const absl::StatusOr<std::string>& reply) mutable {
-            if (!reply.ok()) {
-              return done(ExplainLimit(reply.status(), [this] {
-                return absl::StrCat("the cluster has reached its limit of ",
-                                    quota_.tables_max,
-                                    " DynamoDB tables; delete a table, or "
-                                    "raise dynamodb.max_tables");
-              }));
-            }
-            v1::CreateTableReply created;
-            if (!created.ParseFromString(*reply)) return done(Malformed());
-            head.created_ms = created.created_ms();
-            head.version = created.table();
-            done(FoundTable{created.table(), std::move(head)});
-          });
+  const absl::StatusOr<std::string> reply =
+      co_await Propose(std::move(command), context);
+  if (!reply.ok()) {
+    co_return ExplainLimit(reply.status(), [this] {
+      return absl::StrCat("the cluster has reached its limit of ",
+                          parts_.quota.tables_max,
+                          " DynamoDB tables; delete a table, or "
+                          "raise dynamodb.max_tables");
+    });
+  }
+  v1::CreateTableReply created;
+  if (!created.ParseFromString(*reply)) co_return Malformed();
+  FoundTable table{created.table(), {std::string(name), std::move(definition)}};
+  table.head.created_ms = created.created_ms();
+  table.head.version = created.table();
+  co_return table;
 }
 
-void TableOperations::OpenOwn(absl::string_view name, absl::Duration timeout,
-                              Done<FoundTable> done) {
-  const absl::Duration deadline = clock_->MonotonicNow() + timeout;
-  Refresh(timeout, [this, name = std::string(name), deadline,
-                    done = std::move(done)](absl::Status status) mutable {
-    if (!status.ok()) return done(std::move(status));
-    if (auto table = Find(name)) return done(*std::move(table));
-    const auto left = [this, deadline] {
-      return deadline - clock_->MonotonicNow();
-    };
-    Create(name, "", left(),
-           [this, name, left, done = std::move(done)](
-               const absl::StatusOr<FoundTable>& made) mutable {
-             // Somebody else may have been quicker.
-             if (!made.ok() &&
-                 ReasonOf(made.status()) != ErrorReason::kResourceInUse) {
-               return done(made.status());
-             }
-             OpenOwn(name, left(), std::move(done));
-           });
-  });
+Task<absl::StatusOr<FoundTable>> TableOperations::OpenOwn(
+    absl::string_view name, RequestContext context) {
+  while (true) {
+    CO_RETURN_IF_ERROR(co_await Refresh(context));
+    if (auto table = Find(name)) co_return *std::move(table);
+    const absl::StatusOr<FoundTable> made = co_await Create(name, "", context);
+    // Somebody else may have been quicker.
+    if (!made.ok() && ReasonOf(made.status()) != ErrorReason::kResourceInUse)
+      co_return made.status();
+  }
 }
 
-void TableOperations::ChangeOwn(absl::string_view name, Planner planner,
-                                absl::Duration timeout, StatusDone done) {
-  Try(std::make_shared<OwnChange>(
-      OwnChange{std::string(name), std::move(planner),
-                clock_->MonotonicNow() + timeout, std::move(done)}));
+Task<absl::Status> TableOperations::ChangeOwn(absl::string_view name,
+                                              Planner planner,
+                                              RequestContext context) {
+  while (true) {
+    CO_ASSIGN_OR_RETURN(const FoundTable table,
+                        co_await OpenOwn(name, context));
+    if (parts_.schema_pool != nullptr &&
+        BudgetOf(name) == TableBudget::kSchemas) {
+      const bool has_entered = co_await parts_.schema_pool->TryEnter();
+      if (!has_entered || context.TimeLeft() <= absl::ZeroDuration())
+        co_return TooManySchemaChanges();
+    }
+    CO_ASSIGN_OR_RETURN(std::vector<TableWrite> writes, planner(table));
+    if (writes.empty()) co_return absl::OkStatus();
+    for (TableWrite& write : writes) write.table = table.number;
+    CO_ASSIGN_OR_RETURN(const std::vector<WriteConflict> conflicts,
+                        co_await Write(std::move(writes), context));
+    if (conflicts.empty()) co_return absl::OkStatus();
+  }
 }
 
-void TableOperations::Try(const std::shared_ptr<OwnChange>& change) {
-  OpenOwn(change->name, change->deadline - clock_->MonotonicNow(),
-          [this, change](const absl::StatusOr<FoundTable>& table) {
-            if (!table.ok()) return change->done(table.status());
-            if (schema_pool_ == nullptr ||
-                BudgetOf(change->name) != TableBudget::kSchemas)
-              return PlanAndWrite(change, *table);
-            WorkPool::Job job = [this, change, table = *table] {
-              if (clock_->MonotonicNow() >= change->deadline)
-                return change->done(TooManySchemaChanges());
-              PlanAndWrite(change, table);
-            };
-            if (!schema_pool_->TrySchedule(job))
-              change->done(TooManySchemaChanges());
-          });
-}
-
-void TableOperations::PlanAndWrite(const std::shared_ptr<OwnChange>& change,
-                                   const FoundTable& table) {
-  absl::StatusOr<std::vector<TableWrite>> writes = change->planner(table);
-  if (!writes.ok()) return change->done(writes.status());
-  if (writes->empty()) return change->done(absl::OkStatus());
-  for (TableWrite& write : *writes) write.table = table.number;
-  Write(*writes, change->deadline - clock_->MonotonicNow(),
-        [this,
-         change](const absl::StatusOr<std::vector<WriteConflict>>& conflicts) {
-          if (!conflicts.ok()) return change->done(conflicts.status());
-          if (!conflicts->empty()) return Try(change);
-          change->done(absl::OkStatus());
-        });
-}
-
-void TableOperations::Update(TableNumber table, ItemVersion version,
-                             std::string definition, absl::Duration timeout,
-                             Done<bool> done) {
+Task<absl::StatusOr<bool>> TableOperations::Update(TableNumber table,
+                                                   ItemVersion version,
+                                                   std::string definition,
+                                                   RequestContext context) {
   v1::TableCommand command;
   command.mutable_update_table()->set_table(table);
   command.mutable_update_table()->set_version(version);
   command.mutable_update_table()->set_definition(std::move(definition));
-  Change(std::move(command), timeout, std::move(done));
+  co_return co_await Change(std::move(command), context);
 }
 
-void TableOperations::Delete(TableNumber table, ItemVersion version,
-                             absl::Duration timeout, Done<bool> done) {
+Task<absl::StatusOr<bool>> TableOperations::Delete(TableNumber table,
+                                                   ItemVersion version,
+                                                   RequestContext context) {
   v1::TableCommand command;
   command.mutable_delete_table()->set_table(table);
   command.mutable_delete_table()->set_version(version);
-  Change(std::move(command), timeout, std::move(done));
+  co_return co_await Change(std::move(command), context);
 }
 
-void TableOperations::Change(v1::TableCommand command, absl::Duration timeout,
-                             Done<bool> done) {
-  Propose(std::move(command), timeout,
-          [done = std::move(done)](
-              const absl::StatusOr<std::string>& reply) mutable {
-            if (!reply.ok()) return done(reply.status());
-            v1::ChangeTableReply changed;
-            if (!changed.ParseFromString(*reply)) return done(Malformed());
-            done(changed.done());
-          });
+Task<absl::StatusOr<bool>> TableOperations::Change(v1::TableCommand command,
+                                                   RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const std::string reply,
+                      co_await Propose(std::move(command), context));
+  v1::ChangeTableReply changed;
+  if (!changed.ParseFromString(reply)) co_return Malformed();
+  co_return changed.done();
 }
 
-void TableOperations::Write(const std::vector<TableWrite>& writes,
-                            absl::Duration timeout,
-                            Done<std::vector<WriteConflict>> done) {
+Task<absl::StatusOr<std::vector<WriteConflict>>> TableOperations::Write(
+    std::vector<TableWrite> writes, RequestContext context) {
   v1::TableCommand command;
   v1::WriteItemsCommand& items = *command.mutable_write_items();
-  for (const TableWrite& write : writes) *items.add_writes() = Encode(write);
   TableBudget budget = TableBudget::kCluster;
   uint64_t bytes_max = 0;
-  tables_->Read([&](const ItemTables& tables) {
+  parts_.tables->Read([&](const ItemTables& tables) {
     budget = BudgetOfWrites(tables, writes);
     if (budget == TableBudget::kCluster) return;
-    bytes_max =
-        budget == TableBudget::kSchemas ? kSchemaBytesMax : quota_.bytes_max;
+    bytes_max = budget == TableBudget::kSchemas ? kSchemaBytesMax
+                                                : parts_.quota.bytes_max;
     // The state machine counts all tables, so the limit includes the others.
     items.set_bytes_max(bytes_max + tables.bytes() -
                         UsageOf(tables, budget).bytes);
   });
-  Propose(
-      std::move(command), timeout,
-      [budget, bytes_max, done = std::move(done)](
-          const absl::StatusOr<std::string>& reply) mutable {
-        if (!reply.ok()) {
-          return done(ExplainLimit(reply.status(), [&] {
-            const bool of_schemas = budget == TableBudget::kSchemas;
-            return absl::StrCat(
-                of_schemas ? "the schemas" : "the items of all DynamoDB tables",
-                " would exceed their limit of ", bytes_max,
-                " bytes; delete some",
-                of_schemas ? "" : ", or raise dynamodb.max_size");
-          }));
-        }
-        v1::WriteItemsReply written;
-        if (!written.ParseFromString(*reply)) return done(Malformed());
-        std::vector<WriteConflict> conflicts;
-        for (const v1::ItemConflict& conflict : written.conflicts()) {
-          conflicts.push_back(
-              {conflict.write(), conflict.version(), conflict.item()});
-        }
-        done(std::move(conflicts));
-      });
+  for (TableWrite& write : writes)
+    *items.add_writes() = Encode(std::move(write));
+  const absl::StatusOr<std::string> reply =
+      co_await Propose(std::move(command), context);
+  if (!reply.ok()) {
+    co_return ExplainLimit(reply.status(), [&] {
+      const bool of_schemas = budget == TableBudget::kSchemas;
+      return absl::StrCat(
+          of_schemas ? "the schemas" : "the items of all DynamoDB tables",
+          " would exceed their limit of ", bytes_max, " bytes; delete some",
+          of_schemas ? "" : ", or raise dynamodb.max_size");
+    });
+  }
+  v1::WriteItemsReply written;
+  if (!written.ParseFromString(*reply)) co_return Malformed();
+  std::vector<WriteConflict> conflicts;
+  for (const v1::ItemConflict& conflict : written.conflicts())
+    conflicts.push_back(
+        {conflict.write(), conflict.version(), conflict.item()});
+  co_return conflicts;
 }
 
-void TableOperations::Propose(v1::TableCommand command, absl::Duration timeout,
-                              Replied done) {
+Task<absl::StatusOr<std::string>> TableOperations::Propose(
+    v1::TableCommand command, RequestContext context) {
   v1::Command wrapped;
   *wrapped.mutable_tables() = std::move(command);
+  ProposalOutcome outcome = co_await ProposeCommand(
+      parts_.replicas, kMetaGroup, std::move(wrapped), context);
   // Off the node's own threads: what follows may evaluate a condition anew.
-  replicas_->Propose(ProposalOfCommand(
-      kMetaGroup, wrapped.SerializeAsString(), timeout,
-      [this, done = std::move(done)](ProposalOutcome outcome) mutable {
-        pool_->Schedule(
-            [done = std::move(done), outcome = std::move(outcome)]() mutable {
-              if (!outcome.status.ok()) return done(std::move(outcome.status));
-              done(std::move(outcome.reply));
-            });
-      }));
+  co_await parts_.pool->Enter();
+  CO_RETURN_IF_ERROR(outcome.status);
+  co_return std::move(outcome.reply);
 }
 
 }  // namespace trireme

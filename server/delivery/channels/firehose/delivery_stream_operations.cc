@@ -140,53 +140,35 @@ absl::StatusOr<Channel> DeliveryStreamOperations::NewChannel(
   return channel;
 }
 
-void DeliveryStreamOperations::Create(CreateDeliveryStreamRequest request,
-                                      absl::Duration timeout,
-                                      StatusDone done) const {
-  absl::StatusOr<Channel> channel = NewChannel(request);
-  if (!channel.ok()) return done(channel.status());
-  auto added = [this, id = channel->id,
-                done = std::move(done)](const absl::Status& status) mutable {
-    if (!status.ok()) return done(status);
-    AwaitActive(id, clock_->MonotonicNow() + kActivationPatience,
-                std::move(done));
-  };
+Task<absl::Status> DeliveryStreamOperations::Create(
+    CreateDeliveryStreamRequest request, RequestContext context) const {
+  CO_ASSIGN_OR_RETURN(const Channel channel, NewChannel(request));
   if (request.direct_put) {
-    return outlets_->Add(*std::move(channel), CheckRoomForDeliveryStream,
-                         timeout, std::move(added));
+    CO_RETURN_IF_ERROR(
+        co_await outlets_->Add(channel, CheckRoomForDeliveryStream, context));
+  } else {
+    const auto check = [](const Stream&, const std::vector<Channel>& channels) {
+      return CheckRoomForDeliveryStream(channels);
+    };
+    const absl::StatusOr<Found> added = co_await Add(
+        channel, request.stream, /*only_new_records=*/true, check, context);
+    CO_RETURN_IF_ERROR(added.status());
   }
-  Add(
-      *std::move(channel), request.stream, /*only_new_records=*/true,
-      [](const Stream&, const std::vector<Channel>& channels) {
-        return CheckRoomForDeliveryStream(channels);
-      },
-      timeout,
-      [added = std::move(added)](const absl::StatusOr<Found>& found) mutable {
-        added(found.status());
-      });
+  // Firehose's clients have no waiter, and scripts put records right away.
+  const absl::Duration deadline = clock_->MonotonicNow() + kActivationPatience;
+  while (clock_->MonotonicNow() < deadline) {
+    const std::optional<Channel> found = outlets_->Find(channel.id);
+    if (found && found->status() != OutletStatus::kCreating) break;
+    co_await parts_.timers->Sleep(kActivationPoll);
+  }
+  co_return absl::OkStatus();
 }
 
-// Firehose's clients have no waiter, and scripts put records right away.
-void DeliveryStreamOperations::AwaitActive(const std::string& id,
-                                           absl::Duration deadline,
-                                           StatusDone done) const {
-  const std::optional<Channel> channel = outlets_->Find(id);
-  if ((channel && channel->status() != OutletStatus::kCreating) ||
-      clock_->MonotonicNow() >= deadline)
-    return done(absl::OkStatus());
-  parts_.timers->After(kActivationPoll,
-                       [this, id, deadline, done = std::move(done)]() mutable {
-                         AwaitActive(id, deadline, std::move(done));
-                       });
-}
-
-void DeliveryStreamOperations::Update(const Channel& channel,
-                                      DeliveryStreamDestination destination,
-                                      absl::Duration timeout,
-                                      StatusDone done) const {
-  const auto change = [this, version = channel.row.firehose().version(),
-                       destination =
-                           std::move(destination)](v1::ChannelRow* row) {
+Task<absl::Status> DeliveryStreamOperations::Update(
+    const Channel& channel, DeliveryStreamDestination destination,
+    RequestContext context) const {
+  const auto change = [&, version = channel.row.firehose().version()](
+                          v1::ChannelRow* row) {
     if (row->firehose().version() != version) {
       return absl::AbortedError(
           "another UpdateDestination came first; describe the delivery stream "
@@ -194,45 +176,38 @@ void DeliveryStreamOperations::Update(const Channel& channel,
     }
     return SetDestination(destination, row);
   };
-  Change(ArnOf(channel), change, timeout,
-         [done = std::move(done)](const absl::StatusOr<Found>& found) mutable {
-           done(found.status());
-         });
+  const absl::StatusOr<Found> changed =
+      co_await Change(ArnOf(channel), change, context);
+  co_return changed.status();
 }
 
-void DeliveryStreamOperations::Delete(const Channel& channel,
-                                      absl::Duration timeout,
-                                      StatusDone done) const {
-  OutletOperations::Delete(ArnOf(channel), timeout, std::move(done));
+Task<absl::Status> DeliveryStreamOperations::Delete(
+    const Channel& channel, RequestContext context) const {
+  co_return co_await OutletOperations::Delete(ArnOf(channel), context);
 }
 
-void DeliveryStreamOperations::Rewrap(uint64_t count, absl::Duration timeout,
-                                      Done<uint64_t> done) const {
-  const MasterKeys keys = parts_.keys->master_keys();
-  const std::vector<Channel> channels = All();
-  const auto due = absl::c_find_if(channels, [&](const Channel& channel) {
-    const v1::FirehoseEndpoint& endpoint = channel.firehose()->endpoint();
-    return !endpoint.access_key().empty() &&
-           endpoint.access_key_master_key() != keys.current_id();
-  });
-  if (due == channels.end()) return done(count);
-  const auto rewrap = [keys](v1::ChannelRow* row) -> absl::Status {
-    v1::FirehoseDelivery& delivery =
-        *row->mutable_firehose()->mutable_delivery();
-    if (!delivery.has_endpoint()) return absl::OkStatus();
-    ASSIGN_OR_RETURN(const std::string key,
-                     AccessKeyOf(delivery.endpoint(), keys, row->name()));
-    SetAccessKey(key, keys, row->name(), delivery.mutable_endpoint());
-    return absl::OkStatus();
-  };
-  const absl::Duration deadline = clock_->MonotonicNow() + timeout;
-  outlets_->Update(
-      due->id, rewrap, timeout,
-      [this, count, deadline,
-       done = std::move(done)](const absl::Status& status) mutable {
-        if (!status.ok()) return done(status);
-        Rewrap(count + 1, deadline - clock_->MonotonicNow(), std::move(done));
-      });
+Task<absl::StatusOr<uint64_t>> DeliveryStreamOperations::Rewrap(
+    uint64_t count, RequestContext context) const {
+  for (;; ++count) {
+    const MasterKeys keys = parts_.keys->master_keys();
+    const std::vector<Channel> channels = All();
+    const auto due = absl::c_find_if(channels, [&](const Channel& channel) {
+      const v1::FirehoseEndpoint& endpoint = channel.firehose()->endpoint();
+      return !endpoint.access_key().empty() &&
+             endpoint.access_key_master_key() != keys.current_id();
+    });
+    if (due == channels.end()) co_return count;
+    const auto rewrap = [&keys](v1::ChannelRow* row) -> absl::Status {
+      v1::FirehoseDelivery& delivery =
+          *row->mutable_firehose()->mutable_delivery();
+      if (!delivery.has_endpoint()) return absl::OkStatus();
+      ASSIGN_OR_RETURN(const std::string key,
+                       AccessKeyOf(delivery.endpoint(), keys, row->name()));
+      SetAccessKey(key, keys, row->name(), delivery.mutable_endpoint());
+      return absl::OkStatus();
+    };
+    CO_RETURN_IF_ERROR(co_await outlets_->Update(due->id, rewrap, context));
+  }
 }
 
 void DeliveryStreamOperations::MaybeTendSecrets() const {
@@ -251,17 +226,16 @@ void DeliveryStreamOperations::MaybeTendSecrets() const {
         row->mutable_firehose()->mutable_delivery()->mutable_endpoint());
     return true;
   };
+  const auto change = [tend](v1::ChannelRow* row) {
+    tend(row);
+    return absl::OkStatus();
+  };
   for (Channel& channel : All()) {
     if (!tend(&channel.row)) continue;
-    outlets_->Update(
-        channel.id,
-        [tend](v1::ChannelRow* row) {
-          tend(row);
-          return absl::OkStatus();
-        },
-        absl::Seconds(5),
-        // The next call tries again.
-        [](const absl::Status& /*updated*/) {});
+    const RequestContext context(clock_, absl::Seconds(5));
+    // After a failure, the next call tries again.
+    Start(outlets_->Update(channel.id, change, context),
+          [](const absl::Status& /*updated*/) {});
   }
 }
 
