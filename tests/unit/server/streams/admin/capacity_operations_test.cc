@@ -65,11 +65,9 @@ TEST_F(CapacityOperationsTest, ItsShardsAreTheServices) {
   EXPECT_EQ(ReasonOf(node_.Run(node_.broker.reshards().MergeShards(
                 {{"s"}, "0", "1"}, node_.Context()))),
             ErrorReason::kValidation);
-  EXPECT_EQ(ReasonOf(node_
-                         .Run(node_.broker.reshards().UpdateShardCount(
-                             {{"s"}, 8}, node_.Context()))
-                         .status()),
-            ErrorReason::kValidation);
+  const auto updated = node_.Run(
+      node_.broker.reshards().UpdateShardCount({{"s"}, 8}, node_.Context()));
+  EXPECT_EQ(ReasonOf(updated.status()), ErrorReason::kValidation);
   // Provisioned, it keeps its shards, and they are the user's again.
   ASSERT_OK(SetMode(StreamMode::kProvisioned));
   EXPECT_EQ(stream()->open.size(), 4u);
@@ -146,9 +144,9 @@ TEST_F(CapacityOperationsTest, AutoIsForOnDemandStreamsAlone) {
 TEST_F(CapacityOperationsTest, LimitsCountTheOnDemandStreams) {
   ASSERT_OK(CreateOnDemand());
   node_.CreateActive("t", 1);
-  EXPECT_EQ(node_.Run(node_.broker.settings().DescribeLimits(node_.Context()))
-                ->on_demand_stream_count,
-            1u);
+  const auto limits =
+      node_.Run(node_.broker.settings().DescribeLimits(node_.Context()));
+  EXPECT_EQ(limits->on_demand_stream_count, 1u);
 }
 
 }  // namespace
