@@ -28,14 +28,9 @@ class DataCatalogTest : public ::testing::Test {
   void SetUp() override { ASSERT_OK(AddDatabase("shop")); }
 
   absl::Status Change(SchemaRegistry::Planner planner) {
-    absl::Status changed = absl::UnknownError("no response");
-    SchemaRegistry(&tables()).Change(
-        std::move(planner), TestNode::kTimeout,
-        [&](const absl::StatusOr<SchemaTable>& after) {
-          changed = after.status();
-        });
-    node_.Settle();
-    return changed;
+    const SchemaRegistry registry(&tables());
+    return node_.Run(registry.Change(std::move(planner), node_.Context()))
+        .status();
   }
   absl::Status AddDatabase(const std::string& name) {
     return Change([&](const SchemaTable& rows) {
@@ -69,14 +64,9 @@ class DataCatalogTest : public ::testing::Test {
   bool Conflicts(TableWrites writes) {
     for (TableWrite& write : writes)
       write.table = tables().Find(kSchemaTable)->number;
-    bool has_conflicts = false;
-    tables().Write(
-        writes, TestNode::kTimeout,
-        [&](const absl::StatusOr<std::vector<WriteConflict>>& conflicts) {
-          has_conflicts = conflicts.ok() && !conflicts->empty();
-        });
-    node_.Settle();
-    return has_conflicts;
+    const auto conflicts =
+        node_.Run(tables().Write(std::move(writes), node_.Context()));
+    return conflicts.ok() && !conflicts->empty();
   }
   TableOperations& tables() { return node_.broker.tables(); }
   SchemaTable known() { return SchemaRegistry(&tables()).Known(); }

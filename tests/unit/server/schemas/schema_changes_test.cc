@@ -15,16 +15,11 @@ class SchemaChangesTest : public ::testing::Test {
  protected:
   absl::Status Change(
       std::function<absl::StatusOr<TableWrites>(const SchemaTable&)> plan) {
-    absl::Status changed = absl::UnknownError("no answer");
-    tables().ChangeOwn(
-        kSchemaTable,
-        [&](const FoundTable& table) {
-          return plan(SchemaTable(&tables(), table.number));
-        },
-        TestNode::kTimeout,
-        [&](absl::Status status) { changed = std::move(status); });
-    node_.Settle();
-    return changed;
+    const auto plan_rows = [&](const FoundTable& table) {
+      return plan(SchemaTable(&tables(), table.number));
+    };
+    return node_.Run(
+        tables().ChangeOwn(kSchemaTable, plan_rows, node_.Context()));
   }
   absl::Status Create(const std::string& definition,
                       const std::string& mode = "BACKWARD") {

@@ -178,13 +178,15 @@ TEST_F(EncryptedStreamTest, PutsThatWaitForAKeyShareItAndKeepTheirOrder) {
   PutRecordsRequest request;
   request.stream.name = "s";
   request.sequence = std::make_shared<PutSequence>();
+  std::vector<TestNode::Pending<absl::StatusOr<PutRecordsResponse>>> puts;
   for (const std::string& one : data) {
     request.records = {{one, "k", ""}};
-    EXPECT_FALSE(node_.broker.puts().PutRecords(
-        request, TestNode::kTimeout,
-        [](const absl::StatusOr<PutRecordsResponse>& put) { EXPECT_OK(put); }));
+    puts.push_back(TestNode::Begin(
+        node_.broker.puts().PutRecords(request, node_.Context())));
+    EXPECT_FALSE(puts.back().answered());
+    EXPECT_EQ(node_.replicas.proposals.size(), proposals);
   }
-  node_.Settle();
+  for (const auto& put : puts) EXPECT_OK(node_.Take(put));
   EXPECT_EQ(node_.replicas.proposals.size(), proposals + 1 + data.size());
   EXPECT_EQ(ReadAll(), data);
 }
@@ -194,10 +196,8 @@ TEST_F(EncryptedStreamTest, TheKeysOfADeletedStreamAreRemoved) {
   WriteKey(2, node_.clock.WallNow());
   Age(absl::Seconds(10));
   ASSERT_EQ(KeyCount(), 2u);
-  node_.broker.streams().DeleteStream(
-      {{"s", ""}}, TestNode::kTimeout,
-      [](const absl::Status& status) { EXPECT_OK(status); });
-  node_.Settle();
+  EXPECT_OK(node_.Run(
+      node_.broker.streams().DeleteStream({{"s", ""}}, node_.Context())));
   node_.lifecycle.RunOnce();
   Age(absl::Seconds(10));
   EXPECT_EQ(KeyCount(), 0u);
@@ -242,9 +242,7 @@ TEST_F(EncryptedStreamTest, ALostMasterKeyIsToldByNameAndRefusesPuts) {
   EXPECT_EQ(node_.data_keys.closed_count(), 0u);
   EXPECT_THAT(ReadAll(), testing::ElementsAre("kept"));
 
-  TestNode::Answer<uint64_t> rewrapped;
-  node_.broker.data_keys().Rewrap(TestNode::kTimeout, rewrapped.Callback());
-  EXPECT_EQ(*node_.Take(rewrapped), 1u);
+  EXPECT_EQ(*node_.Run(node_.broker.data_keys().Rewrap(node_.Context())), 1u);
   node_.data_keys.ReplaceMasterKeys(MasterKeysOf(KeyLine('b')));
   EXPECT_THAT(ReadAll(), testing::ElementsAre("kept"));
 }
@@ -256,14 +254,14 @@ TEST_F(EncryptedStreamTest, ARewrapWaitsUntilNoNodeUsesAnotherMasterKey) {
   KeyReport& other = node_.replicas.known[2].report.keys;
   other.master_key_id = MasterKeysOf(KeyLine('a')).current_id();
 
-  TestNode::Answer<uint64_t> rejected;
-  node_.broker.data_keys().Rewrap(TestNode::kTimeout, rejected.Callback());
+  const auto rejected =
+      TestNode::Begin(node_.broker.data_keys().Rewrap(node_.Context()));
   for (int i = 0; i < 60; ++i) node_.Advance(absl::Milliseconds(100));
   EXPECT_THAT(node_.Take(rejected).status().message(),
               HasSubstr("node 3 uses master key " + other.master_key_id));
 
-  TestNode::Answer<uint64_t> rewrapped;
-  node_.broker.data_keys().Rewrap(TestNode::kTimeout, rewrapped.Callback());
+  const auto rewrapped =
+      TestNode::Begin(node_.broker.data_keys().Rewrap(node_.Context()));
   other.master_key_id = node_.broker.data_keys().current_master_key();
   node_.Advance(absl::Seconds(1));
   EXPECT_EQ(*node_.Take(rewrapped), 1u);

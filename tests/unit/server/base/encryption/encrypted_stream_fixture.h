@@ -4,7 +4,6 @@
 
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "server/streams/admin/retention_operations.h"
@@ -30,20 +29,14 @@ class EncryptedStreamTest : public testing::Test {
   void SetUp() override { stream_ = node_.CreateActive("s", 1); }
 
   absl::Status SetEncryption(bool on, std::optional<bool> compresses = {}) {
-    absl::Status status = absl::InternalError("not answered");
-    const auto done = [&status](absl::Status got) { status = std::move(got); };
     const EncryptionRequest request{{"s", ""}, true, "alias/k", compresses};
-    if (on) {
-      node_.broker.settings().StartStreamEncryption(request, TestNode::kTimeout,
-                                                    done);
-    } else {
-      node_.broker.settings().StopStreamEncryption(request, TestNode::kTimeout,
-                                                   done);
-    }
+    SettingsOperations& settings = node_.broker.settings();
+    const auto changed = TestNode::Begin(
+        on ? settings.StartStreamEncryption(request, node_.Context())
+           : settings.StopStreamEncryption(request, node_.Context()));
     node_.Settle();
     node_.lifecycle.RunOnce();
-    node_.Settle();
-    return status;
+    return node_.Take(changed);
   }
   // The last batch that was proposed.
   std::string LastBatch() const {
@@ -66,10 +59,8 @@ class EncryptedStreamTest : public testing::Test {
     return count;
   }
   void KeepForAYear() {
-    node_.broker.retention().Increase(
-        {{"s", ""}, 8760}, TestNode::kTimeout,
-        [](const absl::Status& status) { EXPECT_OK(status); });
-    node_.Settle();
+    EXPECT_OK(node_.Run(
+        node_.broker.retention().Increase({{"s", ""}, 8760}, node_.Context())));
     node_.lifecycle.RunOnce();
     node_.Settle();
   }
@@ -92,12 +83,10 @@ class EncryptedStreamTest : public testing::Test {
   void WriteRow(DataKeyNumber number, const v1::DataKeyRow& row,
                 WriteAction action = WriteAction::kPut) {
     TableOperations& tables = node_.broker.tables();
-    TestNode::Answer<std::vector<WriteConflict>> written;
-    tables.Write({{tables.Find(kDataKeyTable)->number,
-                   DataKeyRowName(stream_->id, number), std::nullopt, action,
-                   row.SerializeAsString()}},
-                 TestNode::kTimeout, written.Callback());
-    ASSERT_OK(node_.Take(written));
+    const TableWrite write{tables.Find(kDataKeyTable)->number,
+                           DataKeyRowName(stream_->id, number), std::nullopt,
+                           action, row.SerializeAsString()};
+    ASSERT_OK(node_.Run(tables.Write({write}, node_.Context())));
   }
   v1::DataKeyRow RowOfKey(DataKeyNumber number) {
     const TableOperations& tables = node_.broker.tables();

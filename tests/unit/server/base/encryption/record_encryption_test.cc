@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "server/base/api/replica_tasks.h"
 #include "storage/base/batch_compression.h"
 #include "tests/unit/server/base/encryption/encrypted_stream_fixture.h"
 #include "tests/unit/storage/sample_bytes.h"
@@ -52,10 +53,10 @@ TEST_F(EncryptedStreamTest,
   v1::Command command;
   command.mutable_change_encryption()->set_stream_id(stream_->id.value());
   command.mutable_change_encryption()->set_key_id("alias/k");
-  node_.replicas.Propose(ProposalOfCommand(
-      kMetaGroup, command.SerializeAsString(), TestNode::kTimeout,
-      [](const ProposalOutcome& outcome) { EXPECT_OK(outcome.status); }));
-  node_.Settle();
+  EXPECT_OK(node_
+                .Run(ProposeCommand(&node_.replicas, kMetaGroup, command,
+                                    node_.Context()))
+                .status);
   const std::string data(1'000, 'a');
   ASSERT_OK(node_.Put("s", "k", data));
   EXPECT_EQ(LastBatch().size(), kRecordHeaderBytes + kSealBytes + 1'001);
@@ -111,10 +112,8 @@ TEST_F(CompressedStreamTest, DuplicatesAreSkippedWithinABundle) {
     request.stream.name = "s";
     request.producer = PutProducer{"producer", 1, 1};
     request.records = records;
-    TestNode::Answer<PutRecordsResponse> answer;
-    node_.broker.puts().PutRecords(request, TestNode::kTimeout,
-                                   answer.Callback());
-    ASSERT_OK(node_.Take(answer));
+    ASSERT_OK(
+        node_.Run(node_.broker.puts().PutRecords(request, node_.Context())));
   }
   EXPECT_THAT(DataOf(ReadStored(0)->run), ElementsAre("a", "c", "b", "d"));
 }
@@ -189,10 +188,8 @@ TEST(ThrottledEncryptedStreamTest, ARecordThatIsThrottledIsNotStored) {
   TestNode node(/*threads=*/0, /*tail_bytes=*/1 << 20, options);
   node.FinishUpgrade();
   node.CreateActive("s", 1);
-  node.broker.settings().StartStreamEncryption(
-      {{"s", ""}, true, "alias/k"}, TestNode::kTimeout,
-      [](const absl::Status& status) { EXPECT_OK(status); });
-  node.Settle();
+  EXPECT_OK(node.Run(node.broker.settings().StartStreamEncryption(
+      {{"s", ""}, true, "alias/k"}, node.Context())));
   ASSERT_OK(node.PutAll("s", std::vector<PutEntry>(499, {"data", "k", ""})));
   ASSERT_OK(node.PutAll("s", std::vector<PutEntry>(500, {"data", "k", ""})));
   const auto cut =

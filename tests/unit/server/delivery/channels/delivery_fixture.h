@@ -38,10 +38,8 @@ class ChannelDeliveryTest : public ::testing::Test {
 
   void Start(int shards = 1) {
     channel_.row.set_stream_id(node_.CreateActive("s", shards)->id.value());
-    table_.Add(
-        channel_, [](const auto&) { return absl::OkStatus(); },
-        absl::Seconds(1), [](const absl::Status& added) { EXPECT_OK(added); });
-    node_.Settle();
+    const auto allow = [](const auto&) { return absl::OkStatus(); };
+    EXPECT_OK(node_.Run(table_.Add(channel_, allow, node_.Context())));
     parts_ = {.channels = &table_,
               .tables = &node_.broker.tables(),
               .replicas = &node_.replicas,

@@ -1,7 +1,6 @@
 #include "server/streams/tables/data_key_wrapping.h"
 
 #include <string>
-#include <utility>
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -47,15 +46,12 @@ class DataKeyWrappingTest : public EncryptedStreamTest {
                                     });
   }
   absl::Status CreateEncrypted() {
-    absl::Status status = absl::InternalError("not answered");
-    node_.broker.streams().CreateStream(
+    const auto created = TestNode::Begin(node_.broker.streams().CreateStream(
         {.stream_name = "new", .shard_count = 1, .encrypts = true},
-        TestNode::kTimeout,
-        [&status](absl::Status got) { status = std::move(got); });
+        node_.Context()));
     node_.Settle();
     node_.lifecycle.RunOnce();
-    node_.Settle();
-    return status;
+    return node_.Take(created);
   }
   NodeReport& third() { return node_.replicas.known[2].report; }
 

@@ -16,15 +16,12 @@ class OutletTest : public ::testing::Test {
   OutletTest() : table_(&node_.broker.tables()) { node_.CreateActive("s", 1); }
 
   absl::StatusOr<FoundQueue> Create() {
-    TestNode::Answer<FoundQueue> answer;
-    node_.broker.queues().Create({"q", {"s", ""}}, TestNode::kTimeout,
-                                 answer.Callback());
-    return node_.Take(answer);
+    return node_.Run(
+        node_.broker.queues().Create({"q", {"s", ""}}, node_.Context()));
   }
   void Remove(const Queue& queue, std::vector<std::string> keys = {}) {
-    table_.Remove(queue, std::move(keys), TestNode::kTimeout,
-                  [](const absl::Status& removed) { EXPECT_OK(removed); });
-    node_.Settle();
+    EXPECT_OK(
+        node_.Run(table_.Remove(queue, std::move(keys), node_.Context())));
   }
 
   TestNode node_;
@@ -53,20 +50,15 @@ TEST_F(OutletTest, AQueueWhoseNameWasRemovedByTheLastReleaseStillHasIt) {
 TEST_F(OutletTest, ACorruptRowIsReportedInsteadOfOverwritten) {
   const Queue queue = Create()->outlet;
   const std::string key = absl::StrCat(kQueueKind.resource, queue.id);
-  node_.broker.tables().ChangeOwn(
-      kQueueKind.table,
-      [&](const FoundTable&) {
-        return std::vector<TableWrite>{
-            {0, key, std::nullopt, WriteAction::kPut, "\xff"}};
-      },
-      TestNode::kTimeout, [](const absl::Status& put) { EXPECT_OK(put); });
-  node_.Settle();
-  absl::Status updated;
-  table_.Update(
-      queue.id, [](auto* /*row*/) { return absl::OkStatus(); },
-      TestNode::kTimeout,
-      [&](const absl::Status& status) { updated = status; });
-  node_.Settle();
+  const auto corrupt = [&](const FoundTable&) {
+    return std::vector<TableWrite>{
+        {0, key, std::nullopt, WriteAction::kPut, "\xff"}};
+  };
+  EXPECT_OK(node_.Run(node_.broker.tables().ChangeOwn(kQueueKind.table, corrupt,
+                                                      node_.Context())));
+  const auto keep = [](auto* /*row*/) { return absl::OkStatus(); };
+  const absl::Status updated =
+      node_.Run(table_.Update(queue.id, keep, node_.Context()));
   EXPECT_EQ(updated.code(), absl::StatusCode::kDataLoss);
 }
 
@@ -88,19 +80,19 @@ TEST_F(OutletTest, OnFullDisksAQueueWritesNothingAndSaysWhy) {
   EXPECT_EQ(node_.broker.kept_queues().Unserved(),
             std::vector<std::string>{queue.id});
   const std::string arn = OutletArn(kQueueKind, Account(), queue.id);
-  TestNode::Answer<std::vector<QueueRecord>> answer;
-  node_.broker.queues().Receive({arn}, answer.Callback());
-  EXPECT_EQ(ReasonOf(node_.Take(answer).status()), ErrorReason::kDiskFull);
+  const auto received = node_.Run(node_.broker.queues().Receive({arn}));
+  EXPECT_EQ(ReasonOf(received.status()), ErrorReason::kDiskFull);
 }
 
-TEST(AwaitTest, ACallbackThatIsDroppedEndsTheWait) {
+Task<absl::Status> SucceedOn(WorkPool* pool) {
+  co_await pool->Enter();
+  co_return absl::OkStatus();
+}
+
+TEST(AwaitTest, ATaskThatIsDroppedEndsTheWait) {
   WorkPool stopped("stopped", 0, 1);
   stopped.Stop();
-  const auto status = Await<absl::Status>([&](auto done) {
-    stopped.Schedule(
-        [done = std::move(done)]() mutable { done(absl::OkStatus()); });
-  });
-  EXPECT_TRUE(absl::IsUnavailable(status));
+  EXPECT_TRUE(absl::IsUnavailable(Await(SucceedOn(&stopped))));
 }
 
 }  // namespace

@@ -17,17 +17,14 @@ class TableOperationsTest : public ::testing::Test {
 
   TableOperations& tables() { return node_.broker.tables(); }
   FoundTable Create(const std::string& name) {
-    TestNode::Answer<FoundTable> answer;
-    tables().Create(name, "definition", TestNode::kTimeout, answer.Callback());
-    const auto found = node_.Take(answer);
+    const auto found =
+        node_.Run(tables().Create(name, "definition", node_.Context()));
     EXPECT_OK(found);
     return *found;
   }
   absl::StatusOr<std::vector<WriteConflict>> Write(
       const std::vector<TableWrite>& writes) {
-    TestNode::Answer<std::vector<WriteConflict>> answer;
-    tables().Write(writes, TestNode::kTimeout, answer.Callback());
-    return node_.Take(answer);
+    return node_.Run(tables().Write(writes, node_.Context()));
   }
   TableWrite Put(const std::string& key, const std::string& item,
                  std::optional<ItemVersion> version = std::nullopt) {
@@ -54,17 +51,12 @@ TEST_F(TableOperationsTest, TablesAreFoundByNameAndChangedByVersion) {
   EXPECT_THAT(tables().Names(), ElementsAre("first", "leases"));
 
   const auto update = [this](ItemVersion version) {
-    TestNode::Answer<bool> answer;
-    tables().Update(table_, version, "new", TestNode::kTimeout,
-                    answer.Callback());
-    return *node_.Take(answer);
+    return *node_.Run(tables().Update(table_, version, "new", node_.Context()));
   };
   EXPECT_TRUE(update(found->head.version));
   EXPECT_FALSE(update(found->head.version));
-  TestNode::Answer<bool> deleted;
-  tables().Delete(table_, tables().Find("leases")->head.version,
-                  TestNode::kTimeout, deleted.Callback());
-  EXPECT_TRUE(*node_.Take(deleted));
+  EXPECT_TRUE(*node_.Run(tables().Delete(
+      table_, tables().Find("leases")->head.version, node_.Context())));
   EXPECT_EQ(ReasonOf(Write({Put("k", "v")}).status()),
             ErrorReason::kResourceNotFound);
 }
