@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "server/base/api/barriers.h"
 #include "server/base/api/page_size.h"
+#include "server/base/api/replica_tasks.h"
 #include "server/base/limits/limits.h"
 #include "server/streams/reading/checkpoint_lag.h"
 #include "storage/base/errors.h"
@@ -25,6 +25,16 @@ void SumLoads(DescribeGroupResponse* response) {
     ++load.lease_count;
     load.bytes_per_second += lease.bytes_per_second;
   }
+}
+
+std::set<GroupId> GroupsOfLeases(const DescribeGroupResponse& response) {
+  std::set<GroupId> groups;
+  for (const DescribeGroupResponse::Row& row : response.rows) {
+    if (!row.found.lease.has_value()) continue;
+    for (const Extent& extent : row.found.shard->Extents())
+      groups.insert(extent.group);
+  }
+  return groups;
 }
 
 }  // namespace
@@ -51,132 +61,100 @@ absl::Status ConsumerGroupNotFound(absl::string_view name,
                    "' in account ", account.id));
 }
 
-struct ConsumerGroupDescription::Call {
-  std::string name;
-  std::optional<ShardIndex> after;  // Nothing: the first page.
-  size_t page = 0;
-  absl::Duration deadline;  // Monotonic.
-  DescribeGroupResponse response;
-  Done<DescribeGroupResponse> done;
-};
-
-void ConsumerGroupDescription::Describe(const DescribeGroupRequest& request,
-                                        absl::Duration timeout,
-                                        Done<DescribeGroupResponse> done) {
+Task<absl::StatusOr<DescribeGroupResponse>> ConsumerGroupDescription::Describe(
+    DescribeGroupRequest request, RequestContext context) {
+  const absl::string_view name = request.group.name;
   Violations violations;
-  violations.CheckResourceName("groupName", request.group.name);
-  if (!violations.empty()) return done(violations.ToStatus());
-  const absl::StatusOr<size_t> page =
-      PageSize("maxResults", request.max_results, kDescribeConsumerGroupPage);
-  if (!page.ok()) return done(page.status());
-  const absl::StatusOr<StreamRef> ref =
-      ResolveStream(request.group.stream, router_->account());
-  if (!ref.ok()) return done(ref.status());
-  auto call = std::make_shared<Call>();
-  std::optional<ListPosition> from;
+  violations.CheckResourceName("groupName", name);
+  if (!violations.empty()) co_return violations.ToStatus();
+  CO_ASSIGN_OR_RETURN(
+      const size_t page,
+      PageSize("maxResults", request.max_results, kDescribeConsumerGroupPage));
+  CO_ASSIGN_OR_RETURN(const StreamRef ref,
+                      ResolveStream(request.group.stream, router_->account()));
+  ListPosition from;
+  std::optional<ShardIndex> after;
   if (!request.next_token.empty()) {
-    absl::StatusOr<ListPosition> position =
-        DecodeNextToken(*signer_, ListOperation::kDescribeConsumerGroup,
-                        request.next_token, clock_->WallNow());
-    if (!position.ok()) return done(position.status());
-    from = *std::move(position);
-    call->after = from->shard;
+    CO_ASSIGN_OR_RETURN(
+        from, DecodeNextToken(*signer_, ListOperation::kDescribeConsumerGroup,
+                              request.next_token, clock_->WallNow()));
+    after = from.shard;
   }
-  call->name = std::string(request.group.name);
-  call->page = *page;
-  call->deadline = clock_->MonotonicNow() + timeout;
-  call->done = std::move(done);
-  router_->FindFresh(
-      *ref, timeout,
-      [this, call, from = std::move(from)](absl::StatusOr<StreamPtr> stream) {
-        if (!stream.ok()) return call->done(stream.status());
-        if (from.has_value() &&
-            (from->stream != (*stream)->id || from->name != call->name)) {
-          return call->done(
-              MakeError(ErrorReason::kInvalidArgument,
+
+  DescribeGroupResponse response;
+  CO_ASSIGN_OR_RETURN(response.stream,
+                      co_await router_->FindFresh(ref, context));
+  if (!request.next_token.empty() &&
+      (from.stream != response.stream->id || from.name != name)) {
+    co_return MakeError(ErrorReason::kInvalidArgument,
                         "the NextToken belongs to another consumer group; "
-                        "start again without a token"));
-        }
-        call->response.stream = *std::move(stream);
-        if (ReadGroup(call.get())) return AwaitShards(call);
-        call->done(ConsumerGroupNotFound(
-            call->name, call->response.stream->name, router_->account()));
-      });
+                        "start again without a token");
+  }
+  if (!ReadGroup(name, &response)) {
+    co_return ConsumerGroupNotFound(name, response.stream->name,
+                                    router_->account());
+  }
+  FillPage(after, page, &response);
+  CO_RETURN_IF_ERROR(
+      co_await PassBarriers(replicas_, GroupsOfLeases(response), context));
+  co_await pool_->Enter();  // ReadLags reads the disk.
+  CO_RETURN_IF_ERROR(ReadLags(&response));
+  co_return response;
 }
 
-bool ConsumerGroupDescription::ReadGroup(Call* call) const {
-  DescribeGroupResponse& response = call->response;
+bool ConsumerGroupDescription::ReadGroup(
+    absl::string_view name, DescribeGroupResponse* response) const {
   bool is_there = false;
   leases_->Read([&](const ConsumerGroups& groups) {
-    const auto* const row = FindGroup(groups, response.stream->id, call->name);
+    const auto* const row = FindGroup(groups, response->stream->id, name);
     is_there = row != nullptr;
-    if (is_there) response.group = row->second.WithoutPending();
+    if (is_there) response->group = row->second.WithoutPending();
     if (!is_there) return;
     for (auto& [shard, lease] : row->second.leases) {
       // That there is one, not what it holds.
       if (lease.pending.has_value()) {
-        response.group.leases[shard].pending =
+        response->group.leases[shard].pending =
             PendingCheckpoint{lease.pending->position, ""};
       }
     }
   });
-  if (!is_there) return false;
-  SumLoads(&response);
-  FillPage(call);
-  return true;
+  if (is_there) SumLoads(response);
+  return is_there;
 }
 
-void ConsumerGroupDescription::FillPage(Call* call) const {
-  DescribeGroupResponse& response = call->response;
-  response.first_page = !call->after.has_value();
-  const std::vector<Shard>& shards = response.stream->shards;
+void ConsumerGroupDescription::FillPage(std::optional<ShardIndex> after,
+                                        size_t page,
+                                        DescribeGroupResponse* response) const {
+  response->first_page = !after.has_value();
+  const std::vector<Shard>& shards = response->stream->shards;
   auto shard = shards.begin();
-  if (call->after.has_value()) {
-    shard = std::find_if(shards.begin(), shards.end(), [&](const Shard& one) {
-      return one.index > *call->after;
-    });
+  if (after.has_value()) {
+    shard = std::find_if(shards.begin(), shards.end(),
+                         [&](const Shard& one) { return one.index > *after; });
   }
   for (; shard != shards.end(); ++shard) {
-    if (response.rows.size() == call->page) {
+    if (response->rows.size() == page) {
       ListPosition last;
-      last.stream = response.stream->id;
-      last.shard = response.rows.back().found.shard->index;
-      last.name = call->name;
-      response.next_token =
+      last.stream = response->stream->id;
+      last.shard = response->rows.back().found.shard->index;
+      last.name = response->group.name;
+      response->next_token =
           EncodeNextToken(*signer_, ListOperation::kDescribeConsumerGroup, last,
                           clock_->WallNow());
       return;
     }
-    DescribeGroupResponse::Row& row = response.rows.emplace_back();
+    DescribeGroupResponse::Row& row = response->rows.emplace_back();
     row.found.shard = &*shard;
-    const auto lease = response.group.leases.find(shard->index);
-    if (lease != response.group.leases.end()) row.found.lease = lease->second;
+    const auto lease = response->group.leases.find(shard->index);
+    if (lease != response->group.leases.end()) row.found.lease = lease->second;
   }
 }
 
-void ConsumerGroupDescription::AwaitShards(std::shared_ptr<Call> call) {
-  std::set<GroupId> groups;
-  for (const auto& row : call->response.rows) {
-    if (!row.found.lease.has_value()) continue;
-    for (const Extent& extent : row.found.shard->Extents())
-      groups.insert(extent.group);
-  }
-  AwaitBarriers(groups, call->deadline - clock_->MonotonicNow(), replicas_,
-                [this, call](absl::Status fresh) {
-                  if (!fresh.ok()) return call->done(std::move(fresh));
-                  // It reads the disk.
-                  pool_->Schedule([this, call] {
-                    absl::Status read = ReadLags(call.get());
-                    if (!read.ok()) return call->done(std::move(read));
-                    call->done(std::move(call->response));
-                  });
-                });
-}
-
-absl::Status ConsumerGroupDescription::ReadLags(Call* call) const {
-  const Stream& stream = *call->response.stream;
+absl::Status ConsumerGroupDescription::ReadLags(
+    DescribeGroupResponse* response) const {
+  const Stream& stream = *response->stream;
   const ExpiryTime now = clock_->ExpiryNow();
-  for (DescribeGroupResponse::Row& row : call->response.rows) {
+  for (DescribeGroupResponse::Row& row : response->rows) {
     if (!row.found.lease.has_value()) continue;
     const Shard& shard = *row.found.shard;
     const LeasePosition resume =

@@ -1,15 +1,14 @@
 #include "server/streams/consumers/consumer_group_starts.h"
 
 #include <algorithm>
-#include <memory>
+#include <atomic>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/base/thread_annotations.h"
 #include "absl/strings/str_cat.h"
-#include "absl/synchronization/mutex.h"
 #include "server/base/api/type_names.h"
+#include "server/base/api/when_all.h"
 #include "server/streams/reading/read_checks.h"
 #include "server/streams/reading/read_operations.h"
 #include "storage/base/errors.h"
@@ -26,70 +25,34 @@ namespace {
 // They share read barriers, and are far fewer than the read pool's queue holds.
 constexpr size_t kConcurrentLookups = 256;
 
-class StartSearch : public std::enable_shared_from_this<StartSearch> {
- public:
-  StartSearch(ReadOperations* reads, Clock* clock, std::string stream,
-              StartingPosition position, std::vector<ShardIndex> shards,
-              absl::Duration deadline, Done<ShardStarts> done)
-      : reads_(reads),
-        clock_(clock),
-        stream_(std::move(stream)),
-        position_(position),
-        shards_(std::move(shards)),
-        deadline_(deadline),
-        done_(std::move(done)) {}
-
-  // One of kConcurrentLookups chains. The last to end reports the result.
-  void LocateNext() {
-    absl::ReleasableMutexLock lock(&mu_);
-    if (next_ == shards_.size() || !starts_.ok()) {
-      if (--chains_ > 0) return;
-      absl::StatusOr<ShardStarts> starts = std::move(starts_);
-      lock.Release();
-      return done_(std::move(starts));
-    }
-    const ShardIndex shard = shards_[next_++];
-    lock.Release();
-    // The request only refers to it, until the callback.
-    auto id = std::make_unique<std::string>(ShardIdToString(shard));
-    const GetShardIteratorRequest request{{stream_}, *id, position_};
-    reads_->FindPosition(
-        request, kGetShardIteratorNames, deadline_ - clock_->MonotonicNow(),
-        [self = shared_from_this(), shard,
-         id = std::move(id)](const absl::StatusOr<ShardPosition>& found) {
-          self->Note(shard, found);
-          self->LocateNext();
-        });
-  }
-
- private:
-  void Note(ShardIndex shard, const absl::StatusOr<ShardPosition>& found) {
-    const absl::MutexLock lock(&mu_);
-    if (!starts_.ok()) return;
-    if (found.ok()) {
-      (*starts_)[shard] = std::max(found->next, kFirstPosition);
-    } else if (ReasonOf(found.status()) == ErrorReason::kResourceNotFound) {
-      // Its log is still being created, or the shard has been removed.
-      (*starts_)[shard] = kFirstPosition;
-    } else {
-      starts_ = found.status();
-    }
-  }
-
-  // Set at construction.
-  ReadOperations* const reads_;
-  Clock* const clock_;
-  const std::string stream_;
-  const StartingPosition position_;
-  const std::vector<ShardIndex> shards_;
-  const absl::Duration deadline_;  // Monotonic.
-  Done<ShardStarts> done_;
-
-  absl::Mutex mu_;
-  size_t next_ ABSL_GUARDED_BY(mu_) = 0;
-  size_t chains_ ABSL_GUARDED_BY(mu_) = kConcurrentLookups;
-  absl::StatusOr<ShardStarts> starts_ ABSL_GUARDED_BY(mu_) = ShardStarts();
+// What the concurrent lookups share. Each shard is taken by one of them.
+struct StartSearch {
+  GetShardIteratorRequest request;  // Without a shard.
+  std::vector<ShardIndex> shards;
+  ShardStarts starts;            // Has all of `shards` from the start.
+  std::atomic<size_t> next = 0;  // In `shards`.
 };
+
+Task<absl::Status> LocateStarts(ReadOperations* reads, StartSearch* search,
+                                RequestContext context) {
+  const size_t count = search->shards.size();
+  for (size_t i = search->next++; i < count; i = search->next++) {
+    const std::string shard_id = ShardIdToString(search->shards[i]);
+    GetShardIteratorRequest request = search->request;
+    request.shard_id = shard_id;
+    const absl::StatusOr<ShardPosition> found =
+        co_await reads->FindPosition(request, kGetShardIteratorNames, context);
+    // Its log is still being created, or the shard has been removed.
+    if (ReasonOf(found.status()) == ErrorReason::kResourceNotFound) continue;
+    if (!found.ok()) {
+      search->next = count;  // The other lookups stop too.
+      co_return found.status();
+    }
+    search->starts.at(search->shards[i]) =
+        std::max(found->next, kFirstPosition);
+  }
+  co_return absl::OkStatus();
+}
 
 // The shards that a group at `from` reads first, except those of which it
 // expects every record.
@@ -155,9 +118,10 @@ absl::StatusOr<LeasePosition> GroupStartOf(const StartingPosition& from,
   }
 }
 
-void FixGroupStart(ReadOperations* reads, Clock* clock, const Stream& stream,
-                   LeasePosition from, v1::GroupCommand command,
-                   absl::Duration deadline, Done<v1::GroupCommand> done) {
+Task<absl::Status> FixGroupStart(ReadOperations* reads, Clock* clock,
+                                 const Stream& stream, LeasePosition from,
+                                 v1::GroupCommand* command,
+                                 RequestContext context) {
   const ExpiryTime now = clock->ExpiryNow();
   from.counter = kFirstPosition;
   from.expected_from_ms = std::max(
@@ -170,19 +134,23 @@ void FixGroupStart(ReadOperations* reads, Clock* clock, const Stream& stream,
     position.timestamp =
         std::min(absl::FromUnixMillis(from.expected_from_ms), now.now());
   }
-  std::vector<ShardIndex> shards =
-      command.has_reset_lease()
-          ? std::vector{ShardIndex(command.reset_lease().shard())}
-          : ShardsToLocate(stream, from);
-  const auto search = std::make_shared<StartSearch>(
-      reads, clock, stream.name, position, std::move(shards), deadline,
-      [from, command = std::move(command), done = std::move(done)](
-          const absl::StatusOr<ShardStarts>& starts) mutable {
-        if (!starts.ok()) return done(starts.status());
-        SetStart(from, *starts, &command);
-        done(std::move(command));
-      });
-  for (size_t i = 0; i < kConcurrentLookups; ++i) search->LocateNext();
+  StartSearch search;
+  search.request.stream.name = stream.name;
+  search.request.position = position;
+  if (command->has_reset_lease()) {
+    search.shards.push_back(ShardIndex(command->reset_lease().shard()));
+  } else {
+    search.shards = ShardsToLocate(stream, from);
+  }
+  std::vector<Task<absl::Status>> lookups;
+  for (const ShardIndex shard : search.shards) {
+    search.starts[shard] = kFirstPosition;
+    if (lookups.size() < kConcurrentLookups)
+      lookups.push_back(LocateStarts(reads, &search, context));
+  }
+  CO_RETURN_IF_ERROR(co_await WhenAllOk(std::move(lookups)));
+  SetStart(from, search.starts, command);
+  co_return absl::OkStatus();
 }
 
 }  // namespace trireme

@@ -1,7 +1,7 @@
 #include "server/streams/consumers/consumer_operations.h"
 
 #include <algorithm>
-#include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -9,6 +9,7 @@
 #include "proto/common/text/quantity.h"
 #include "server/access/resource_policy.h"
 #include "server/base/api/page_size.h"
+#include "server/base/api/replica_tasks.h"
 #include "server/base/api/tags.h"
 #include "server/base/limits/limits.h"
 #include "storage/base/errors.h"
@@ -95,54 +96,37 @@ absl::StatusOr<FoundConsumer> ResultOf(const ProposalOutcome& outcome,
 
 }  // namespace
 
-void ConsumerOperations::Register(const RegisterConsumerRequest& request,
-                                  absl::Duration timeout,
-                                  Done<FoundConsumer> done) {
-  meter_->Run(
-      Operation::kRegisterStreamConsumer, meter_->NameOf(request.stream), this,
-      &ConsumerOperations::RegisterNow, request, timeout, std::move(done));
-}
-
-void ConsumerOperations::RegisterNow(const RegisterConsumerRequest& request,
-                                     absl::Duration timeout,
-                                     Done<FoundConsumer> done) {
+Task<absl::StatusOr<FoundConsumer>> ConsumerOperations::Register(
+    RegisterConsumerRequest request, RequestContext context) {
+  CO_RETURN_IF_ERROR(co_await parts_.meter->Enter(
+      Operation::kRegisterStreamConsumer, request.stream, context));
   Violations violations;
   violations.CheckResourceName("consumerName", request.name);
   if (!request.tags.empty()) CheckTags(request.tags, &violations);
-  if (!violations.empty()) return done(violations.ToStatus());
-  const Account& account = router_->account();
-  absl::Status count =
-      CheckTagCount(request.tags.size(), "consumer", request.name, account);
-  if (!count.ok()) return done(std::move(count));
-  const auto stream_name = ResolveStreamName(request.stream, account);
-  if (!stream_name.ok()) return done(stream_name.status());
+  if (!violations.empty()) co_return violations.ToStatus();
+  const Account& account = parts_.router->account();
+  const std::string name(request.name);
+  CO_RETURN_IF_ERROR(
+      CheckTagCount(request.tags.size(), "consumer", name, account));
+  CO_ASSIGN_OR_RETURN(const absl::string_view stream_name,
+                      ResolveStreamName(request.stream, account));
 
-  const absl::Duration deadline = clock_->MonotonicNow() + timeout;
-  router_->FindFresh(
-      *stream_name, timeout,
-      [this, deadline, name = std::string(request.name), tags = request.tags,
-       done = std::move(done)](absl::StatusOr<StreamPtr> found) mutable {
-        if (!found.ok()) return done(found.status());
-        absl::Status checked = CheckTagTexts(tags);
-        checked.Update(CheckRoomFor(**found, name));
-        if (!checked.ok()) return done(std::move(checked));
-        const v1::Command command = RegistrationOf(
-            **found, name, tags,
-            ConsumersMax() - std::min(CountQueues(queues_->List(), **found),
-                                      ConsumersMax() - 1));
-        replicas_->Propose(ProposalOfCommand(
-            kMetaGroup, command.SerializeAsString(),
-            deadline - clock_->MonotonicNow(),
-            [this, stream = *std::move(found), name = std::move(name),
-             done = std::move(done)](ProposalOutcome outcome) mutable {
-              done(ResultOf(outcome, *stream, name, router_->account()));
-            }));
-      });
+  CO_ASSIGN_OR_RETURN(const StreamPtr stream,
+                      co_await parts_.router->FindFresh(stream_name, context));
+  CO_RETURN_IF_ERROR(CheckTagTexts(request.tags));
+  CO_RETURN_IF_ERROR(CheckRoomFor(*stream, name));
+  const uint32_t queues =
+      std::min(CountQueues(parts_.queues->List(), *stream), ConsumersMax() - 1);
+  const ProposalOutcome outcome = co_await ProposeCommand(
+      parts_.replicas, kMetaGroup,
+      RegistrationOf(*stream, name, request.tags, ConsumersMax() - queues),
+      context);
+  co_return ResultOf(outcome, *stream, name, account);
 }
 
 absl::Status ConsumerOperations::CheckRoomFor(const Stream& stream,
                                               absl::string_view name) const {
-  const Account& account = router_->account();
+  const Account& account = parts_.router->account();
   absl::Status there = CheckIsThere(stream, account);
   if (!there.ok()) return there;
   if (stream.consumers.by_name.contains(name)) {
@@ -150,7 +134,7 @@ absl::Status ConsumerOperations::CheckRoomFor(const Stream& stream,
   }
   const size_t count = stream.consumers.by_name.size();
   const uint32_t max = ConsumersMax();
-  const uint32_t queues = CountQueues(queues_->List(), stream);
+  const uint32_t queues = CountQueues(parts_.queues->List(), stream);
   if (count + queues < max) return absl::OkStatus();
   return MakeError(
       ErrorReason::kLimitExceeded,
@@ -162,156 +146,100 @@ absl::Status ConsumerOperations::CheckRoomFor(const Stream& stream,
 }
 
 uint32_t ConsumerOperations::ConsumersMax() const {
-  return IsOn(router_->catalog().account().commitment, clock_->WallNow())
+  return IsOn(parts_.router->catalog().account().commitment,
+              parts_.clock->WallNow())
              ? kConsumersMaxCommitted
              : kConsumersMax;
 }
 
-void ConsumerOperations::Find(const ConsumerAddress& consumer,
-                              absl::Duration timeout, Done<Found> done) {
-  absl::StatusOr<ConsumerName> named =
-      ResolveConsumer(consumer, router_->account());
-  if (!named.ok()) return done(named.status());
-  const std::string stream_name = named->stream;
-  router_->FindFresh(
-      stream_name, timeout,
-      [this, named = *std::move(named),
-       done = std::move(done)](absl::StatusOr<StreamPtr> stream) mutable {
-        if (!stream.ok()) return done(stream.status());
-        Found found;
-        found.stream = *std::move(stream);
-        found.consumer = FindConsumer(*found.stream, named);
-        if (found.consumer == nullptr) {
-          return done(ConsumerNotFound(named, router_->account()));
-        }
-        done(std::move(found));
-      });
+Task<absl::StatusOr<ConsumerOperations::Found>> ConsumerOperations::Find(
+    ConsumerAddress consumer, RequestContext context) {
+  const Account& account = parts_.router->account();
+  CO_ASSIGN_OR_RETURN(const ConsumerName named,
+                      ResolveConsumer(consumer, account));
+  Found found;
+  CO_ASSIGN_OR_RETURN(found.stream,
+                      co_await parts_.router->FindFresh(named.stream, context));
+  found.consumer = FindConsumer(*found.stream, named);
+  if (found.consumer == nullptr) co_return ConsumerNotFound(named, account);
+  co_return found;
 }
 
-void ConsumerOperations::Change(const ConsumerAddress& consumer,
-                                absl::Duration timeout, Plan plan,
-                                StatusDone done) {
-  const absl::Duration deadline = clock_->MonotonicNow() + timeout;
-  Find(consumer, timeout,
-       [this, deadline, plan = std::move(plan),
-        done = std::move(done)](absl::StatusOr<Found> found) mutable {
-         if (!found.ok()) return done(found.status());
-         const Account& account = router_->account();
-         const absl::StatusOr<v1::Command> command = plan(*found);
-         if (!command.ok()) return done(command.status());
-         ConsumerName named{found->stream->name, found->consumer->first,
-                            found->consumer->second.created_s};
-         replicas_->Propose(ProposalOfCommand(
-             kMetaGroup, command->SerializeAsString(),
-             deadline - clock_->MonotonicNow(),
-             [this, deadline, named = std::move(named), account,
-              done = std::move(done)](ProposalOutcome outcome) mutable {
-               if (outcome.status.ok()) {
-                 return router_->AwaitCommitted(
-                     deadline - clock_->MonotonicNow(), std::move(done));
-               }
-               // It, or its stream, was there a moment ago.
-               const ErrorReason reason = ReasonOf(outcome.status);
-               if (reason == ErrorReason::kResourceNotFound ||
-                   reason == ErrorReason::kResourceInUse) {
-                 return done(ConsumerNotFound(named, account));
-               }
-               done(std::move(outcome.status));
-             }));
-       });
-}
-
-void ConsumerOperations::Deregister(const ConsumerAddress& consumer,
-                                    absl::Duration timeout, StatusDone done) {
-  meter_->Run(Operation::kDeregisterStreamConsumer, meter_->NameOf(consumer),
-              this, &ConsumerOperations::DeregisterNow, consumer, timeout,
-              std::move(done));
-}
-
-void ConsumerOperations::DeregisterNow(const ConsumerAddress& consumer,
-                                       absl::Duration timeout,
-                                       StatusDone done) {
-  Change(
-      consumer, timeout,
-      [](const Found& found) {
-        v1::Command command;
-        v1::DeregisterConsumerCommand& deregistration =
-            *command.mutable_deregister_consumer();
-        deregistration.set_stream_id(found.stream->id.value());
-        deregistration.set_consumer(found.consumer->second.number);
-        return command;
-      },
-      std::move(done));
-}
-
-void ConsumerOperations::Describe(const ConsumerAddress& consumer,
-                                  absl::Duration timeout,
-                                  Done<FoundConsumer> done) {
-  meter_->Run(Operation::kDescribeStreamConsumer, meter_->NameOf(consumer),
-              this, &ConsumerOperations::DescribeNow, consumer, timeout,
-              std::move(done));
-}
-
-void ConsumerOperations::DescribeNow(const ConsumerAddress& consumer,
-                                     absl::Duration timeout,
-                                     Done<FoundConsumer> done) {
-  Find(consumer, timeout,
-       [done = std::move(done)](absl::StatusOr<Found> found) mutable {
-         if (!found.ok()) return done(found.status());
-         const auto& [name, consumer] = *found->consumer;
-         done(FoundConsumer{found->stream->name, name, consumer.created_s});
-       });
-}
-
-void ConsumerOperations::List(const ListConsumersRequest& request,
-                              absl::Duration timeout,
-                              Done<ListConsumersResponse> done) {
-  meter_->Run(Operation::kListStreamConsumers, meter_->NameOf(request.stream),
-              this, &ConsumerOperations::ListNow, request, timeout,
-              std::move(done));
-}
-
-void ConsumerOperations::ListNow(const ListConsumersRequest& request,
-                                 absl::Duration timeout,
-                                 Done<ListConsumersResponse> done) {
-  const absl::StatusOr<size_t> page =
-      PageSize("maxResults", request.max_results, kListConsumersPage);
-  if (!page.ok()) return done(page.status());
-  const auto name = ResolveStreamName(request.stream, router_->account());
-  if (!name.ok()) return done(name.status());
-  ListPosition from;
-  if (!request.next_token.empty()) {
-    if (request.stream_creation_timestamp.has_value()) {
-      return done(MakeError(ErrorReason::kInvalidArgument,
-                            "NextToken and StreamCreationTimestamp cannot be "
-                            "provided together."));
-    }
-    absl::StatusOr<ListPosition> position =
-        DecodeNextToken(*signer_, ListOperation::kListStreamConsumers,
-                        request.next_token, clock_->WallNow());
-    if (!position.ok()) return done(position.status());
-    from = *std::move(position);
+Task<absl::Status> ConsumerOperations::Change(const Found& found,
+                                              v1::Command command,
+                                              RequestContext context) {
+  const ProposalOutcome outcome = co_await ProposeCommand(
+      parts_.replicas, kMetaGroup, std::move(command), context);
+  // It, or its stream, was there a moment ago.
+  const ErrorReason reason = ReasonOf(outcome.status);
+  if (reason == ErrorReason::kResourceNotFound ||
+      reason == ErrorReason::kResourceInUse) {
+    const ConsumerName named{found.stream->name, found.consumer->first,
+                             found.consumer->second.created_s};
+    co_return ConsumerNotFound(named, parts_.router->account());
   }
+  if (outcome.status.ok()) co_await parts_.router->AwaitCommitted(context);
+  co_return outcome.status;
+}
+
+Task<absl::Status> ConsumerOperations::Deregister(ConsumerAddress consumer,
+                                                  RequestContext context) {
+  CO_RETURN_IF_ERROR(co_await parts_.meter->Enter(
+      Operation::kDeregisterStreamConsumer, consumer, context));
+  CO_ASSIGN_OR_RETURN(const Found found, co_await Find(consumer, context));
+  v1::Command command;
+  v1::DeregisterConsumerCommand& deregistration =
+      *command.mutable_deregister_consumer();
+  deregistration.set_stream_id(found.stream->id.value());
+  deregistration.set_consumer(found.consumer->second.number);
+  co_return co_await Change(found, std::move(command), context);
+}
+
+Task<absl::StatusOr<FoundConsumer>> ConsumerOperations::Describe(
+    ConsumerAddress consumer, RequestContext context) {
+  CO_RETURN_IF_ERROR(co_await parts_.meter->Enter(
+      Operation::kDescribeStreamConsumer, consumer, context));
+  CO_ASSIGN_OR_RETURN(const Found found, co_await Find(consumer, context));
+  FoundConsumer described{found.stream->name, found.consumer->first,
+                          found.consumer->second.created_s};
+  co_return described;
+}
+
+Task<absl::StatusOr<ListConsumersResponse>> ConsumerOperations::List(
+    ListConsumersRequest request, RequestContext context) {
+  CO_RETURN_IF_ERROR(co_await parts_.meter->Enter(
+      Operation::kListStreamConsumers, request.stream, context));
+  CO_ASSIGN_OR_RETURN(
+      const size_t page,
+      PageSize("maxResults", request.max_results, kListConsumersPage));
+  const Account& account = parts_.router->account();
+  CO_ASSIGN_OR_RETURN(const absl::string_view name,
+                      ResolveStreamName(request.stream, account));
   const bool continues = !request.next_token.empty();
-  router_->FindFresh(
-      *name, timeout,
-      [this, page = *page, from = std::move(from), continues,
-       created = request.stream_creation_timestamp,
-       done = std::move(done)](absl::StatusOr<StreamPtr> found) mutable {
-        if (!found.ok()) return done(found.status());
-        const Stream& stream = **found;
-        const bool is_another =
-            continues ? from.stream != stream.id
-                      : created.has_value() &&
-                            absl::ToUnixSeconds(*created) !=
-                                absl::ToUnixSeconds(stream.created);
-        if (is_another) {
-          return done(StreamNotFound(stream.name, router_->account()));
-        }
-        absl::Status there = CheckIsThere(stream, router_->account());
-        if (!there.ok()) return done(std::move(there));
-        done(ListFrom(stream, from.name, page));
-      });
+  const std::optional<absl::Time> created = request.stream_creation_timestamp;
+  ListPosition from;
+  if (continues) {
+    if (created.has_value()) {
+      co_return MakeError(ErrorReason::kInvalidArgument,
+                          "NextToken and StreamCreationTimestamp cannot be "
+                          "provided together.");
+    }
+    CO_ASSIGN_OR_RETURN(
+        from,
+        DecodeNextToken(*parts_.signer, ListOperation::kListStreamConsumers,
+                        request.next_token, parts_.clock->WallNow()));
+  }
+
+  CO_ASSIGN_OR_RETURN(const StreamPtr stream,
+                      co_await parts_.router->FindFresh(name, context));
+  const bool is_another =
+      continues
+          ? from.stream != stream->id
+          : created.has_value() && absl::ToUnixSeconds(*created) !=
+                                       absl::ToUnixSeconds(stream->created);
+  if (is_another) co_return StreamNotFound(stream->name, account);
+  CO_RETURN_IF_ERROR(CheckIsThere(*stream, account));
+  co_return ListFrom(*stream, from.name, page);
 }
 
 absl::StatusOr<ListConsumersResponse> ConsumerOperations::ListFrom(
@@ -324,8 +252,8 @@ absl::StatusOr<ListConsumersResponse> ConsumerOperations::ListFrom(
       last.stream = stream.id;
       last.name = response.consumers.back().name;
       response.next_token =
-          EncodeNextToken(*signer_, ListOperation::kListStreamConsumers, last,
-                          clock_->WallNow());
+          EncodeNextToken(*parts_.signer, ListOperation::kListStreamConsumers,
+                          last, parts_.clock->WallNow());
       break;
     }
     response.consumers.push_back(
@@ -334,90 +262,71 @@ absl::StatusOr<ListConsumersResponse> ConsumerOperations::ListFrom(
   return response;
 }
 
-void ConsumerOperations::AddTags(const AddTagsRequest& request,
-                                 absl::Duration timeout, StatusDone done) {
+Task<absl::Status> ConsumerOperations::AddTags(AddTagsRequest request,
+                                               RequestContext context) {
   Violations violations;
   CheckTags(request.tags, &violations);
-  if (!violations.empty()) return done(violations.ToStatus());
-  Change(
-      ResourceOf(request.stream), timeout,
-      [this,
-       tags = request.tags](const Found& found) -> absl::StatusOr<v1::Command> {
-        RETURN_IF_ERROR(CheckTagTexts(tags));
-        Tags all = tags;
-        const Tags& held = found.consumer->second.tags;
-        all.insert(held.begin(), held.end());
-        absl::Status count = CheckTagCount(
-            all.size(), "consumer", found.consumer->first, router_->account());
-        if (!count.ok()) return count;
-        v1::Command command = TagCommandFor(*found.stream, *found.consumer);
-        command.mutable_tag_consumer()->set_tags_max(kTagsMax);
-        AppendTags(tags, command.mutable_tag_consumer()->mutable_add());
-        return command;
-      },
-      std::move(done));
+  if (!violations.empty()) co_return violations.ToStatus();
+  CO_ASSIGN_OR_RETURN(const Found found,
+                      co_await Find(ResourceOf(request.stream), context));
+  CO_RETURN_IF_ERROR(CheckTagTexts(request.tags));
+  Tags all = request.tags;
+  const Tags& held = found.consumer->second.tags;
+  all.insert(held.begin(), held.end());
+  CO_RETURN_IF_ERROR(CheckTagCount(
+      all.size(), "consumer", found.consumer->first, parts_.router->account()));
+  v1::Command command = TagCommandFor(*found.stream, *found.consumer);
+  command.mutable_tag_consumer()->set_tags_max(kTagsMax);
+  AppendTags(request.tags, command.mutable_tag_consumer()->mutable_add());
+  co_return co_await Change(found, std::move(command), context);
 }
 
-void ConsumerOperations::RemoveTags(const RemoveTagsRequest& request,
-                                    absl::Duration timeout, StatusDone done) {
+Task<absl::Status> ConsumerOperations::RemoveTags(RemoveTagsRequest request,
+                                                  RequestContext context) {
   Violations violations;
   CheckTagKeys(request.keys, &violations);
-  if (!violations.empty()) return done(violations.ToStatus());
-  Change(
-      ResourceOf(request.stream), timeout,
-      [keys = request.keys](const Found& found) -> absl::StatusOr<v1::Command> {
-        RETURN_IF_ERROR(CheckTagKeyTexts(keys));
-        v1::Command command = TagCommandFor(*found.stream, *found.consumer);
-        for (const std::string& key : keys) {
-          command.mutable_tag_consumer()->add_remove_keys(key);
-        }
-        return command;
-      },
-      std::move(done));
+  if (!violations.empty()) co_return violations.ToStatus();
+  CO_ASSIGN_OR_RETURN(const Found found,
+                      co_await Find(ResourceOf(request.stream), context));
+  CO_RETURN_IF_ERROR(CheckTagKeyTexts(request.keys));
+  v1::Command command = TagCommandFor(*found.stream, *found.consumer);
+  for (const std::string& key : request.keys)
+    command.mutable_tag_consumer()->add_remove_keys(key);
+  co_return co_await Change(found, std::move(command), context);
 }
 
-void ConsumerOperations::ListTags(const ListTagsRequest& request,
-                                  absl::Duration timeout,
-                                  Done<ListTagsResponse> done) {
-  Find(ResourceOf(request.stream), timeout,
-       [done = std::move(done)](absl::StatusOr<Found> found) mutable {
-         if (!found.ok()) return done(found.status());
-         done(ListTagsResponse{found->consumer->second.tags, false});
-       });
+Task<absl::StatusOr<ListTagsResponse>> ConsumerOperations::ListTags(
+    ListTagsRequest request, RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const Found found,
+                      co_await Find(ResourceOf(request.stream), context));
+  ListTagsResponse response{found.consumer->second.tags, false};
+  co_return response;
 }
 
-void ConsumerOperations::PutPolicy(const PutPolicyRequest& request,
-                                   absl::Duration timeout, StatusDone done) {
-  absl::Status checked = CheckPolicy(request);
-  if (!checked.ok()) return done(std::move(checked));
-  Change(
-      ResourceOf(request.resource), timeout,
-      [policy = std::string(request.policy)](const Found& found) {
-        return PolicyCommandFor(*found.stream, *found.consumer, policy);
-      },
-      std::move(done));
+Task<absl::Status> ConsumerOperations::PutPolicy(PutPolicyRequest request,
+                                                 RequestContext context) {
+  CO_RETURN_IF_ERROR(CheckPolicy(request));
+  CO_ASSIGN_OR_RETURN(const Found found,
+                      co_await Find(ResourceOf(request.resource), context));
+  const std::string policy(request.policy);
+  co_return co_await Change(
+      found, PolicyCommandFor(*found.stream, *found.consumer, policy), context);
 }
 
-void ConsumerOperations::GetPolicy(const StreamAddress& resource,
-                                   absl::Duration timeout,
-                                   Done<std::string> done) {
-  Find(ResourceOf(resource), timeout,
-       [done = std::move(done)](absl::StatusOr<Found> found) mutable {
-         if (!found.ok()) return done(found.status());
-         done(PolicyOrNone(found->consumer->second.policy));
-       });
+Task<absl::StatusOr<std::string>> ConsumerOperations::GetPolicy(
+    StreamAddress resource, RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const Found found,
+                      co_await Find(ResourceOf(resource), context));
+  co_return PolicyOrNone(found.consumer->second.policy);
 }
 
-void ConsumerOperations::DeletePolicy(const StreamAddress& resource,
-                                      absl::Duration timeout, StatusDone done) {
-  Change(
-      ResourceOf(resource), timeout,
-      [arn = std::string(resource.arn)](
-          const Found& found) -> absl::StatusOr<v1::Command> {
-        if (found.consumer->second.policy.empty()) return NoPolicy(arn);
-        return PolicyCommandFor(*found.stream, *found.consumer, "");
-      },
-      std::move(done));
+Task<absl::Status> ConsumerOperations::DeletePolicy(StreamAddress resource,
+                                                    RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const Found found,
+                      co_await Find(ResourceOf(resource), context));
+  if (found.consumer->second.policy.empty()) co_return NoPolicy(resource.arn);
+  co_return co_await Change(
+      found, PolicyCommandFor(*found.stream, *found.consumer, ""), context);
 }
 
 }  // namespace trireme

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "server/base/api/replica_tasks.h"
 #include "storage/base/errors.h"
 #include "storage/base/shard_id.h"
 #include "storage/consumer_groups/consumer_group_rows.h"
@@ -43,27 +44,32 @@ bool LacksUser(const ConsumerGroups& groups, const WorkerHandle& handle) {
 
 }  // namespace
 
-void Heartbeats::Send(const HeartbeatRequest& request, absl::Duration timeout,
-                      Done<WorkerLeases> done) {
+Task<absl::StatusOr<WorkerLeases>> Heartbeats::Send(
+    const HeartbeatRequest& request, RequestContext context) {
   Waiting heartbeat;
   heartbeat.worker = request.worker;
   heartbeat.worker_id = std::string(request.worker_id);
   heartbeat.draining = request.draining;
-  heartbeat.done = std::move(done);
   if (request.user.has_value()) {
     leases_->Read([&](const ConsumerGroups& groups) {
       if (LacksUser(groups, request.worker)) heartbeat.user = request.user;
     });
   }
   for (const LeaseRef& lease : request.leases) {
-    const absl::StatusOr<ShardIndex> shard = ParseShardId(lease.shard_id);
-    if (!shard.ok()) return heartbeat.done(shard.status());
-    heartbeat.named[*shard] = lease.counter;
+    CO_ASSIGN_OR_RETURN(const ShardIndex shard, ParseShardId(lease.shard_id));
+    heartbeat.named[shard] = lease.counter;
     if (lease.bytes_per_second.has_value()) {
-      heartbeat.bytes_per_second[*shard] = *lease.bytes_per_second;
+      heartbeat.bytes_per_second[shard] = *lease.bytes_per_second;
     }
   }
-  const absl::Duration deadline = clock_->MonotonicNow() + timeout;
+  const auto begin = [&](Resume<absl::StatusOr<WorkerLeases>> resume) {
+    heartbeat.resume = std::move(resume);
+    Enqueue(std::move(heartbeat), clock_->MonotonicNow() + context.TimeLeft());
+  };
+  co_return co_await Suspend<absl::StatusOr<WorkerLeases>>(begin);
+}
+
+void Heartbeats::Enqueue(Waiting heartbeat, absl::Duration deadline) {
   bool is_first = false;
   Batch full;
   {
@@ -77,21 +83,47 @@ void Heartbeats::Send(const HeartbeatRequest& request, absl::Duration timeout,
       full = std::exchange(waiting_, {});
     }
   }
-  if (!full.heartbeats.empty()) return Propose(std::move(full));
-  if (is_first) timers_->After(kGatherFor, [this] { ProposeWaiting(); });
+  if (!full.heartbeats.empty()) return Start(Propose(std::move(full)));
+  if (is_first) Start(ProposeAfterGathering());
 }
 
-void Heartbeats::ProposeWaiting() {
+Task<> Heartbeats::ProposeAfterGathering() {
+  co_await timers_->Sleep(kGatherFor);
   Batch batch;
   {
     absl::MutexLock lock(&mu_);
     batch = std::exchange(waiting_, {});
   }
   // None when they filled a command before.
-  if (!batch.heartbeats.empty()) Propose(std::move(batch));
+  if (!batch.heartbeats.empty()) co_await Propose(std::move(batch));
 }
 
-void Heartbeats::Propose(Batch batch) {
+Task<> Heartbeats::Propose(Batch batch) {
+  const absl::Status status = co_await Commit(&batch);
+  if (status.ok()) co_return Answer(&batch);
+  for (Waiting& waiting : batch.heartbeats) waiting.resume(status);
+}
+
+Task<absl::Status> Heartbeats::Commit(Batch* batch) {
+  const RequestContext context(clock_,
+                               batch->deadline - clock_->MonotonicNow());
+  const ProposalOutcome outcome = co_await ProposeCommand(
+      replicas_, kMetaGroup, CommandOf(*batch), context);
+  CO_RETURN_IF_ERROR(outcome.status);
+  v1::HeartbeatsReply reply;
+  std::vector<Waiting>& all = batch->heartbeats;
+  if (!reply.ParseFromString(outcome.reply) ||
+      reply.known_size() != static_cast<int>(all.size())) {
+    co_return absl::DataLossError(
+        "the meta group returned a malformed reply to heartbeats");
+  }
+  for (size_t i = 0; i < all.size(); ++i) {
+    all[i].known = reply.known(static_cast<int>(i));
+  }
+  co_return co_await router_->Refresh(context);
+}
+
+v1::Command Heartbeats::CommandOf(const Batch& batch) {
   v1::Command command;
   v1::HeartbeatsCommand& heartbeats =
       *command.mutable_consumer_groups()->mutable_heartbeats();
@@ -108,39 +140,7 @@ void Heartbeats::Propose(Batch batch) {
       load.set_bytes_per_second(bytes);
     }
   }
-  const absl::Duration left = batch.deadline - clock_->MonotonicNow();
-  const auto shared = std::make_shared<Batch>(std::move(batch));
-  replicas_->Propose(
-      ProposalOfCommand(kMetaGroup, command.SerializeAsString(), left,
-                        [this, shared](const ProposalOutcome& outcome) {
-                          OnApplied(shared, outcome);
-                        }));
-}
-
-void Heartbeats::OnApplied(const BatchPtr& batch,
-                           const ProposalOutcome& outcome) {
-  absl::Status status = outcome.status;
-  v1::HeartbeatsReply reply;
-  std::vector<Waiting>& all = batch->heartbeats;
-  if (status.ok() && (!reply.ParseFromString(outcome.reply) ||
-                      reply.known_size() != static_cast<int>(all.size()))) {
-    status = absl::DataLossError(
-        "the meta group returned a malformed reply to heartbeats");
-  }
-  if (!status.ok()) {
-    for (Waiting& waiting : all) waiting.done(status);
-    return;
-  }
-  for (size_t i = 0; i < all.size(); ++i) {
-    all[i].known = reply.known(static_cast<int>(i));
-  }
-  router_->Refresh(batch->deadline - clock_->MonotonicNow(),
-                   [this, batch](const absl::Status& fresh) {
-                     if (fresh.ok()) return Answer(batch.get());
-                     for (Waiting& waiting : batch->heartbeats) {
-                       waiting.done(fresh);
-                     }
-                   });
+  return command;
 }
 
 void Heartbeats::Answer(Batch* batch) {
@@ -188,9 +188,9 @@ void Heartbeats::Answer(Batch* batch) {
   });
   for (size_t i = 0; i < all.size(); ++i) {
     if (errors[i].ok()) {
-      all[i].done(std::move(answers[i]));
+      all[i].resume(std::move(answers[i]));
     } else {
-      all[i].done(std::move(errors[i]));
+      all[i].resume(std::move(errors[i]));
     }
   }
 }

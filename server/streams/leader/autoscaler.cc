@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "proto/common/text/quantity.h"
+#include "server/base/api/replica_tasks.h"
 #include "server/base/api/shard_limit.h"
 #include "storage/base/hash_key.h"
 #include "storage/base/logging.h"
@@ -102,7 +103,7 @@ void Autoscaler::RunOnce() {
     if (stream->status != StreamStatus::kActive || !MayScale(stream->id, now))
       continue;
     const std::optional<v1::Command> command = Plan(*stream, now);
-    if (command) Propose(*stream, *command);
+    if (command) trireme::Start(Propose(stream, *command));
   }
 }
 
@@ -147,28 +148,27 @@ std::optional<v1::Command> Autoscaler::Plan(const Stream& stream,
   return ToCommand(stream, *plan, shards_max);
 }
 
-void Autoscaler::Propose(const Stream& stream, const v1::Command& command) {
+Task<> Autoscaler::Propose(std::shared_ptr<const Stream> stream,
+                           v1::Command command) {
   {
     absl::MutexLock lock(&mu_);
-    not_before_[stream.id] = absl::InfiniteFuture();
+    not_before_[stream->id] = absl::InfiniteFuture();
   }
-  replicas_->Propose(ProposalOfCommand(
-      kMetaGroup, command.SerializeAsString(), kScalingTimeout,
-      [this, id = stream.id, name = stream.name,
-       what = Describe(command)](const ProposalOutcome& outcome) {
-        if (outcome.status.ok()) {
-          LogInfo(absl::StrCat("autoscaling stream ", name, ": ", what));
-        } else {
-          LogWarning(absl::StrCat("cannot autoscale stream ", name,
-                                  " now: ", outcome.status.ToString()));
-        }
-        absl::MutexLock lock(&mu_);
-        if (outcome.status.ok()) {
-          not_before_.erase(id);
-        } else {
-          not_before_[id] = clock_->WallNow() + kPauseAfterRefusal;
-        }
-      }));
+  const ProposalOutcome outcome = co_await ProposeCommand(
+      replicas_, kMetaGroup, command, RequestContext(clock_, kScalingTimeout));
+  if (outcome.status.ok()) {
+    LogInfo(absl::StrCat("autoscaling stream ", stream->name, ": ",
+                         Describe(command)));
+  } else {
+    LogWarning(absl::StrCat("cannot autoscale stream ", stream->name,
+                            " now: ", outcome.status.ToString()));
+  }
+  absl::MutexLock lock(&mu_);
+  if (outcome.status.ok()) {
+    not_before_.erase(stream->id);
+  } else {
+    not_before_[stream->id] = clock_->WallNow() + kPauseAfterRefusal;
+  }
 }
 
 }  // namespace trireme

@@ -52,7 +52,7 @@ void DictionaryRemoval::RunOnce() const {
 
 bool DictionaryRemoval::StartNextStep(Found found) const {
   if (!found.row.has_dictionary_needed_until_ms()) {
-    NoteLastRecord(std::move(found));
+    Start(NoteLastRecord(std::move(found)));
     return true;
   }
   const int64_t needed_until_ms = found.row.dictionary_needed_until_ms();
@@ -60,58 +60,50 @@ bool DictionaryRemoval::StartNextStep(Found found) const {
     LogInfo(absl::StrCat("removing a dictionary of stream '",
                          found.stream->name, "', which no record needs"));
     found.row.clear_dictionary();
-    Store(found);
+    Start(Store(std::move(found)));
     return true;
   }
   const int64_t expired_until_ms = needed_until_ms + kExpirySlackMs;
   if (found.stream->TrimHorizonMs(tables_->clock()->ExpiryNow()) <
       expired_until_ms)
     return false;
-  TrimExpired(found.stream, expired_until_ms);
+  Start(TrimExpired(found.stream, expired_until_ms));
   return true;
 }
 
 // A restore with a longer retention period brings back expired records, but not
 // trimmed ones.
-void DictionaryRemoval::TrimExpired(const StreamPtr& stream,
-                                    int64_t until_ms) const {
+Task<> DictionaryRemoval::TrimExpired(StreamPtr stream,
+                                      int64_t until_ms) const {
   // The catalog here may have missed a longer retention period.
   const ExpiryTime before_barrier = tables_->clock()->ExpiryNow();
-  tables_->router().FindFresh(
-      stream->id, kDictionaryStepTimeout,
-      [this, stream, until_ms,
-       before_barrier](const absl::StatusOr<StreamPtr>& fresh) {
-        if (!fresh.ok()) return WarnOfKeptDictionary(*stream, fresh.status());
-        const ExpiryTime now =
-            ExpiryTime::Earlier(before_barrier, tables_->clock()->ExpiryNow());
-        if ((*fresh)->TrimHorizonMs(now) < until_ms) return;
-        const std::string id = StreamIdToString(stream->id);
-        retention_->Trim({{.id = id}, absl::FromUnixMillis(until_ms)},
-                         kDictionaryStepTimeout,
-                         [stream](const absl::StatusOr<absl::Time>& trimmed) {
-                           WarnOfKeptDictionary(*stream, trimmed.status());
-                         });
-      });
+  const absl::StatusOr<StreamPtr> fresh =
+      co_await tables_->router().FindFresh(stream->id, StepContext());
+  if (!fresh.ok()) co_return WarnOfKeptDictionary(*stream, fresh.status());
+  const ExpiryTime now =
+      ExpiryTime::Earlier(before_barrier, tables_->clock()->ExpiryNow());
+  if ((*fresh)->TrimHorizonMs(now) < until_ms) co_return;
+  const std::string id = StreamIdToString(stream->id);
+  const TrimStreamRequest request{{.id = id}, absl::FromUnixMillis(until_ms)};
+  const absl::StatusOr<absl::Time> trimmed =
+      co_await retention_->Trim(request, StepContext());
+  WarnOfKeptDictionary(*stream, trimmed.status());
 }
 
-void DictionaryRemoval::NoteLastRecord(Found found) const {
-  const std::vector<LogPlace> places = LogsOf(*found.stream);
-  logs_->AwaitFresh(
-      places, kDictionaryStepTimeout,
-      [this, found = std::move(found)](const absl::Status& fresh) mutable {
-        if (!fresh.ok()) return WarnOfKeptDictionary(*found.stream, fresh);
-        const std::optional<int64_t> last_ms = LastArrivalMs(*found.stream);
-        if (!last_ms.has_value()) return;
-        LogInfo(absl::StrCat(
-            "stream '", found.stream->name,
-            "' has a dictionary of release 0.4, with text from its records; "
-            "it stays until the records up to ",
-            absl::FormatTime(absl::FromUnixMillis(*last_ms),
-                             absl::UTCTimeZone()),
-            " have expired or been trimmed"));
-        found.row.set_dictionary_needed_until_ms(*last_ms);
-        Store(found);
-      });
+Task<> DictionaryRemoval::NoteLastRecord(Found found) const {
+  const absl::Status fresh =
+      co_await logs_->AwaitFresh(LogsOf(*found.stream), StepContext());
+  if (!fresh.ok()) co_return WarnOfKeptDictionary(*found.stream, fresh);
+  const std::optional<int64_t> last_ms = LastArrivalMs(*found.stream);
+  if (!last_ms.has_value()) co_return;
+  LogInfo(absl::StrCat(
+      "stream '", found.stream->name,
+      "' has a dictionary of release 0.4, with text from its records; "
+      "it stays until the records up to ",
+      absl::FormatTime(absl::FromUnixMillis(*last_ms), absl::UTCTimeZone()),
+      " have expired or been trimmed"));
+  found.row.set_dictionary_needed_until_ms(*last_ms);
+  co_await Store(std::move(found));
 }
 
 std::optional<int64_t> DictionaryRemoval::LastArrivalMs(
@@ -124,14 +116,17 @@ std::optional<int64_t> DictionaryRemoval::LastArrivalMs(
   return last_ms;
 }
 
-void DictionaryRemoval::Store(const Found& found) const {
-  tables_->Write({{found.table, found.item.key, found.item.item.version,
-                   WriteAction::kPut, found.row.SerializeAsString()}},
-                 kDictionaryStepTimeout,
-                 [stream = found.stream](
-                     const absl::StatusOr<std::vector<WriteConflict>>& result) {
-                   WarnOfKeptDictionary(*stream, result.status());
-                 });
+Task<> DictionaryRemoval::Store(Found found) const {
+  std::vector<TableWrite> writes = {{found.table, found.item.key,
+                                     found.item.item.version, WriteAction::kPut,
+                                     found.row.SerializeAsString()}};
+  const absl::StatusOr<std::vector<WriteConflict>> result =
+      co_await tables_->Write(std::move(writes), StepContext());
+  WarnOfKeptDictionary(*found.stream, result.status());
+}
+
+RequestContext DictionaryRemoval::StepContext() const {
+  return {tables_->clock(), kDictionaryStepTimeout};
 }
 
 }  // namespace trireme

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "server/base/api/replica_tasks.h"
 #include "server/base/api/upgrade.h"
 #include "storage/base/logging.h"
 
@@ -23,7 +24,7 @@ constexpr absl::Duration kStuckRaisePeriod = absl::Minutes(1);
 void FormatLevelRaiser::Start() {
   started_ = clock_->MonotonicNow();
   next_warning_ = started_ + kStuckRaiseDelay;
-  ScheduleStep();
+  trireme::Start(Run());
 }
 
 absl::StatusOr<uint32_t> FormatLevelRaiser::SafeLevel() const {
@@ -59,35 +60,30 @@ absl::StatusOr<uint32_t> FormatLevelRaiser::SafeLevel() const {
   return kFormatLevelFloor;
 }
 
-void FormatLevelRaiser::ScheduleStep() {
-  const uint32_t level = catalog_->format_level();
-  if (level >= kFormatLevel) return;
-  timers_->After(level < kFormatLevelFloor ? kRaiseToFloorPeriod : kRaisePeriod,
-                 [this] { Step(); });
+Task<> FormatLevelRaiser::Run() {
+  while (catalog_->format_level() < kFormatLevel) {
+    const absl::Duration period = catalog_->format_level() < kFormatLevelFloor
+                                      ? kRaiseToFloorPeriod
+                                      : kRaisePeriod;
+    co_await timers_->Sleep(period);
+    WarnIfStuck();
+    co_await MaybeRaise();
+  }
 }
 
-void FormatLevelRaiser::Step() {
-  WarnIfStuck();
+Task<> FormatLevelRaiser::MaybeRaise() {
   if (replicas_->LeaderOf(kMetaGroup) != replicas_->self() ||
       SafeLevel().value_or(0) <= catalog_->format_level())
-    return ScheduleStep();
+    co_return;
   // A new leader's catalog may still lack a cell.
-  replicas_->ReadBarrier(
-      {kMetaGroup, kRaiseTimeout, [this](const absl::Status& fresh) {
-         if (!fresh.ok()) return ScheduleStep();
-         Raise();
-       }});
-}
-
-void FormatLevelRaiser::Raise() {
+  const absl::Status fresh = co_await PassBarrier(
+      replicas_, kMetaGroup, RequestContext(clock_, kRaiseTimeout));
+  if (!fresh.ok()) co_return;
   const uint32_t level = SafeLevel().value_or(0);
-  if (level <= catalog_->format_level()) return ScheduleStep();
-  replicas_->Propose(ProposalToRaise(
-      level, kRaiseTimeout, [this, level](const ProposalOutcome& outcome) {
-        if (outcome.status.ok())
-          LogInfo(absl::StrCat("raised the format level to ", level));
-        ScheduleStep();
-      }));
+  if (level <= catalog_->format_level()) co_return;
+  const absl::Status raised = co_await RaiseFormatLevel(
+      replicas_, level, RequestContext(clock_, kRaiseTimeout));
+  if (raised.ok()) LogInfo(absl::StrCat("raised the format level to ", level));
 }
 
 void FormatLevelRaiser::WarnIfStuck() {

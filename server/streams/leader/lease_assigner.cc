@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "server/base/api/replica_tasks.h"
 #include "server/streams/consumers/consumer_group_operations.h"
 #include "server/streams/leader/lease_plan.h"
 #include "storage/base/logging.h"
@@ -132,7 +133,7 @@ bool LeaseAssigner::ExpireWorkers(const ConsumerGroupId& id,
     *remove.mutable_group() = RefTo(id);
     remove.set_worker(number);
     remove.set_heartbeats(watch.heartbeats.at(number).value);
-    Propose(id, command);
+    trireme::Start(Propose(id, std::move(command)));
   }
   return !silent.empty();
 }
@@ -163,24 +164,20 @@ void LeaseAssigner::Assign(const ConsumerGroupId& id,
     assignment.set_forced(lease.forced);
     assignment.set_next_owner(lease.next_owner);
   }
-  Propose(id, command);
+  trireme::Start(Propose(id, std::move(command)));
 }
 
-void LeaseAssigner::Propose(const ConsumerGroupId& id,
-                            const v1::Command& command) {
+Task<> LeaseAssigner::Propose(ConsumerGroupId id, v1::Command command) {
   {
     absl::MutexLock lock(&mu_);
     ++under_way_[id];
   }
   // What does not come about is found again.
-  replicas_->Propose(ProposalOfCommand(kMetaGroup, command.SerializeAsString(),
-                                       kAssignmentTimeout,
-                                       [this, id](const ProposalOutcome&) {
-                                         absl::MutexLock lock(&mu_);
-                                         const auto found = under_way_.find(id);
-                                         if (--found->second == 0)
-                                           under_way_.erase(found);
-                                       }));
+  co_await ProposeCommand(replicas_, kMetaGroup, std::move(command),
+                          RequestContext(clock_, kAssignmentTimeout));
+  absl::MutexLock lock(&mu_);
+  const auto found = under_way_.find(id);
+  if (--found->second == 0) under_way_.erase(found);
 }
 
 }  // namespace trireme

@@ -4,13 +4,12 @@
 #include <deque>
 #include <functional>
 #include <map>
-#include <optional>
 #include <string>
 
-#include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_set.h"
-#include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "server/base/api/replica_tasks.h"
+#include "server/base/api/when_all.h"
 #include "storage/base/status_macros.h"
 #include "storage/shards/producer_archive.h"
 #include "storage/shards/producers.h"
@@ -106,138 +105,92 @@ absl::StatusOr<std::vector<v1::Command>> ImportsOfArchives(
 
 }  // namespace
 
-struct ProducerHandover::Call {
-  // One command for one child.
-  struct Import {
-    const Reshard* reshard = nullptr;
-    GroupId group;
-    std::string command;
-  };
-
-  Call(std::shared_ptr<const Stream> of, const ShardSet& parents, bool archives,
-       Done then)
-      : stream(std::move(of)), may_archive(archives), done(std::move(then)) {
-    for (const Reshard& reshard : stream->reshards) {
-      if (HasAny(reshard.parents, parents)) waiting.push_back(&reshard);
-    }
-  }
-
-  void Expect() {
-    absl::MutexLock lock(&mu);
-    ++due;
-  }
-  // What was told with so many bytes, or asked, is answered; true: nothing else
-  // is under way.
-  bool Answer(const absl::Status& status, const ShardSet& of,
-              uint64_t bytes_told = 0) {
-    absl::MutexLock lock(&mu);
-    outcome.status.Update(status);
-    if (!status.ok()) outcome.untold.insert(of.begin(), of.end());
-    bytes -= bytes_told;
-    return --due == 0;
-  }
-  // Counts as under way until it is answered.
-  const Reshard* TakeNext() {
-    absl::MutexLock lock(&mu);
-    while (next < waiting.size() &&
-           HasAny(waiting[next]->parents, outcome.untold)) {
-      ++next;
-    }
-    if (next == waiting.size() || !imports.empty()) return nullptr;
-    ++due;
-    return waiting[next++];
-  }
-  void Queue(Import import) {
-    absl::MutexLock lock(&mu);
-    imports.push_back(std::move(import));
-  }
-  // The same.
-  std::optional<Import> TakeImport() {
-    absl::MutexLock lock(&mu);
-    while (!imports.empty() &&
-           HasAny(imports.front().reshard->parents, outcome.untold)) {
-      imports.pop_front();
-    }
-    if (imports.empty()) return std::nullopt;
-    const uint64_t size = imports.front().command.size();
-    if (bytes > 0 && bytes + size > kBytesInFlightMax) return std::nullopt;
-    bytes += size;
-    ++due;
-    Import import = std::move(imports.front());
-    imports.pop_front();
-    return import;
-  }
-  bool ended() {
-    absl::MutexLock lock(&mu);
-    return next == waiting.size() && imports.empty();
-  }
-  void Finish() {
-    Outcome result;
-    {
-      absl::MutexLock lock(&mu);
-      result = std::move(outcome);
-    }
-    done(std::move(result));
-  }
-
-  const std::shared_ptr<const Stream> stream;
-  const bool may_archive;
-  Done done;
-  std::vector<const Reshard*> waiting;  // Set at construction.
-
-  absl::Mutex mu;
-  size_t next ABSL_GUARDED_BY(mu) = 0;     // Of `waiting`.
-  int due ABSL_GUARDED_BY(mu) = 0;         // Answers.
-  uint64_t bytes ABSL_GUARDED_BY(mu) = 0;  // Told and not answered.
-  std::deque<Import> imports ABSL_GUARDED_BY(mu);  // Not told yet.
-  Outcome outcome ABSL_GUARDED_BY(mu);
+// One command for one child.
+struct ProducerHandover::Import {
+  const Reshard* reshard = nullptr;
+  GroupId group;
+  std::string command;
 };
 
-void ProducerHandover::Run(std::shared_ptr<const Stream> stream,
-                           const ShardSet& parents, bool may_archive,
-                           Done done) {
-  const auto call = std::make_shared<Call>(std::move(stream), parents,
-                                           may_archive, std::move(done));
-  std::map<GroupId, ShardSet> by_group;
-  for (const Reshard* reshard : call->waiting) {
-    for (const ShardIndex parent : reshard->parents)
-      by_group[call->stream->FindShard(parent)->group].insert(parent);
-  }
-  call->Expect();  // Whoever asks counts until all is asked.
-  for (const auto& [group, shards] : by_group) {
-    call->Expect();
-    replicas_->ReadBarrier(
-        {group, kHandoverTimeout,
-         [this, call, shards = shards](const absl::Status& status) {
-           if (call->Answer(status, shards)) TellSoon(call);
-         }});
-  }
-  if (call->Answer(absl::OkStatus(), {})) TellSoon(call);
-}
+struct ProducerHandover::Progress {
+  const Stream& stream;
+  const bool may_archive;
+  std::deque<const Reshard*> reshards;  // Not prepared yet.
+  std::deque<Import> imports;           // Not proposed yet.
+  Outcome outcome;
 
-// Not on a thread of the replica: it reads the store.
-void ProducerHandover::TellSoon(const CallPtr& call) {
-  timers_->After(absl::ZeroDuration(), [this, call] { Tell(call); });
-}
+  void Note(const absl::Status& status,
+            const std::vector<ShardIndex>& parents) {
+    outcome.status.Update(status);
+    if (!status.ok()) outcome.untold.insert(parents.begin(), parents.end());
+  }
+  bool HasFailed(const Reshard& reshard) const {
+    return HasAny(reshard.parents, outcome.untold);
+  }
+};
 
-void ProducerHandover::Tell(const CallPtr& call) {
-  call->Expect();
-  while (true) {
-    while (std::optional<Call::Import> import = call->TakeImport()) {
-      const uint64_t size = import->command.size();
-      replicas_->Propose(ProposalOfCommand(
-          import->group, std::move(import->command), kHandoverTimeout,
-          [this, call, reshard = import->reshard,
-           size](const ProposalOutcome& outcome) {
-            OnAnswer(call, *reshard, outcome.status, size);
-          }));
+Task<ProducerHandover::Outcome> ProducerHandover::Run(const Stream& stream,
+                                                      const ShardSet& parents,
+                                                      bool may_archive) {
+  Progress progress{stream, may_archive};
+  for (const Reshard& reshard : stream.reshards) {
+    if (HasAny(reshard.parents, parents)) progress.reshards.push_back(&reshard);
+  }
+  co_await AwaitSeals(&progress);
+  while (!progress.reshards.empty() || !progress.imports.empty()) {
+    // Not on a thread of the replica: it reads the store.
+    co_await timers_->Sleep(absl::ZeroDuration());
+    std::vector<Import> imports = TakeImports(&progress);
+    std::vector<Task<ProposalOutcome>> proposals;
+    proposals.reserve(imports.size());
+    for (Import& import : imports) {
+      proposals.push_back(Propose(
+          replicas_, ProposalOfCommand(import.group, std::move(import.command),
+                                       kHandoverTimeout, nullptr)));
     }
-    const Reshard* const reshard = call->TakeNext();
-    if (reshard == nullptr) break;
-    OnAnswer(call, *reshard, Prepare(*call, *reshard), 0);
+    const std::vector<ProposalOutcome> outcomes =
+        co_await WhenAll(std::move(proposals));
+    for (size_t i = 0; i < imports.size(); ++i)
+      progress.Note(outcomes[i].status, imports[i].reshard->parents);
   }
-  if (call->Answer(absl::OkStatus(), {})) {
-    call->ended() ? call->Finish() : TellSoon(call);
+  co_return std::move(progress.outcome);
+}
+
+Task<> ProducerHandover::AwaitSeals(Progress* progress) {
+  std::map<GroupId, std::vector<ShardIndex>> by_group;
+  for (const Reshard* reshard : progress->reshards) {
+    for (const ShardIndex parent : reshard->parents)
+      by_group[progress->stream.FindShard(parent)->group].push_back(parent);
+  }
+  const RequestContext context(clock_, kHandoverTimeout);
+  std::vector<Task<absl::Status>> barriers;
+  barriers.reserve(by_group.size());
+  for (const auto& [group, parents] : by_group)
+    barriers.push_back(PassBarrier(replicas_, group, context));
+  const std::vector<absl::Status> results =
+      co_await WhenAll(std::move(barriers));
+  auto result = results.begin();
+  for (const auto& [group, parents] : by_group)
+    progress->Note(*result++, parents);
+}
+
+std::vector<ProducerHandover::Import> ProducerHandover::TakeImports(
+    Progress* progress) const {
+  std::vector<Import> taken;
+  uint64_t bytes = 0;
+  while (true) {
+    for (; !progress->imports.empty(); progress->imports.pop_front()) {
+      Import& import = progress->imports.front();
+      if (progress->HasFailed(*import.reshard)) continue;
+      bytes += import.command.size();
+      if (!taken.empty() && bytes > kBytesInFlightMax) return taken;
+      taken.push_back(std::move(import));
+    }
+    if (progress->reshards.empty()) return taken;
+    const Reshard& reshard = *progress->reshards.front();
+    progress->reshards.pop_front();
+    if (!progress->HasFailed(reshard))
+      progress->Note(Prepare(reshard, progress), reshard.parents);
   }
 }
 
@@ -264,15 +217,15 @@ absl::StatusOr<std::vector<ProducerRow>> ProducerHandover::ReadParents(
   return rows;
 }
 
-absl::Status ProducerHandover::Prepare(Call& call,
-                                       const Reshard& reshard) const {
+absl::Status ProducerHandover::Prepare(const Reshard& reshard,
+                                       Progress* progress) const {
   ASSIGN_OR_RETURN(std::vector<ProducerRow> rows,
-                   ReadParents(*call.stream, reshard));
+                   ReadParents(progress->stream, reshard));
   // Another node may have seen format level 5 before this one.
-  const bool archives =
-      call.may_archive || std::ranges::any_of(rows, [](const ProducerRow& row) {
-        return row.is_archive() || row.is_released;
-      });
+  const bool archives = progress->may_archive ||
+                        std::ranges::any_of(rows, [](const ProducerRow& row) {
+                          return row.is_archive() || row.is_released;
+                        });
   std::vector<v1::Command> commands;
   if (archives) {
     ASSIGN_OR_RETURN(commands, ImportsOfArchives(std::move(rows)));
@@ -281,20 +234,14 @@ absl::Status ProducerHandover::Prepare(Call& call,
   }
   for (v1::Command& command : commands) {
     v1::ImportProducersCommand& import = *command.mutable_import_producers();
-    import.set_stream_id(call.stream->id.value());
+    import.set_stream_id(progress->stream.id.value());
     for (const Shard& child : reshard.children) {
       import.set_shard(child.NewestExtent().log.value());
-      call.Queue({&reshard, child.group, command.SerializeAsString()});
+      progress->imports.push_back(
+          {&reshard, child.group, command.SerializeAsString()});
     }
   }
   return absl::OkStatus();
-}
-
-void ProducerHandover::OnAnswer(const CallPtr& call, const Reshard& reshard,
-                                const absl::Status& status, uint64_t bytes) {
-  const ShardSet parents(reshard.parents.begin(), reshard.parents.end());
-  if (!call->Answer(status, parents, bytes)) return;
-  call->ended() ? call->Finish() : TellSoon(call);
 }
 
 }  // namespace trireme

@@ -9,7 +9,8 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "proto/common/backoff.h"
-#include "server/base/api/barriers.h"
+#include "server/base/api/replica_tasks.h"
+#include "server/base/api/when_all.h"
 #include "server/streams/leader/stream_steps.h"
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
@@ -56,6 +57,31 @@ void TellFailure(const Stream& stream, const absl::Status& failure) {
                    ", will retry: ", failure.message()));
 }
 
+std::vector<StreamStep> StepsInCells(const Stream& stream, const Cells& cells) {
+  std::vector<StreamStep> steps = StepsOf(stream);
+  // Release 0.2 could restore a stream into a removed cell. It has no logs
+  // there.
+  for (StreamStep& step : steps) {
+    std::erase_if(step, [&cells](const auto& command) {
+      return command.second.has_drop_shards() && cells.IsRemoved(command.first);
+    });
+  }
+  std::erase_if(steps, [](const StreamStep& step) { return step.empty(); });
+  return steps;
+}
+
+// What the parents know is read here once they are sealed: a node that cannot
+// must not seal them.
+std::set<GroupId> GroupsReadByReshards(const Stream& stream) {
+  std::set<GroupId> groups;
+  for (const Reshard& reshard : stream.reshards) {
+    groups.insert(kMetaGroup);
+    for (const ShardIndex parent : reshard.parents)
+      groups.insert(stream.FindShard(parent)->group);
+  }
+  return groups;
+}
+
 }  // namespace
 
 void StreamLifecycle::Start() { Tick(); }
@@ -75,7 +101,9 @@ void StreamLifecycle::ForgetExpiredShards() {
     if (!forget) continue;
     SetHorizon(*catalog_, *clock_, *stream, forget->mutable_forget_shards());
     // What does not come about is found again.
-    Propose(kMetaGroup, *forget, [](const ProposalOutcome&) {});
+    trireme::Start(ProposeCommand(replicas_, kMetaGroup, *std::move(forget),
+                                  StepContext()),
+                   [](const ProposalOutcome&) {});
   }
 }
 
@@ -116,7 +144,7 @@ void StreamLifecycle::RunOnce() {
     if (!leads) return;
     due = TakeDue();
   }
-  for (StreamPtr& stream : due) Begin(std::move(stream));
+  for (StreamPtr& stream : due) trireme::Start(RunRound(std::move(stream)));
   ForgetExpiredShards();
 }
 
@@ -143,12 +171,9 @@ std::vector<StreamLifecycle::StreamPtr> StreamLifecycle::TakeDue() {
   return due;
 }
 
-// Its fields behind `stream` change under the driver's lock.
 struct StreamLifecycle::Round {
-  StreamPtr stream;
-  std::vector<StreamStep> steps;
-  size_t step = 0;
-  size_t replies_due = 0;
+  const Stream& stream;
+  const std::vector<StreamStep> steps;
   absl::Status failure;                // The first.
   std::map<GroupId, LogIndex> opened;  // Where its shards there were.
   ShardEnds ends;
@@ -163,6 +188,7 @@ struct StreamLifecycle::Round {
 absl::Status StreamLifecycle::Round::TakeReply(GroupId group,
                                                const v1::Command& command,
                                                const ProposalOutcome& outcome) {
+  if (!outcome.status.ok()) return outcome.status;
   if (command.has_open_shards()) {
     v1::OpenShardsReply open;
     if (!open.ParseFromString(outcome.reply))
@@ -190,9 +216,9 @@ absl::Status StreamLifecycle::Round::TakeEnds(const v1::SealShardsCommand& seal,
                                             reply.with_producers().end());
   const absl::flat_hash_set<uint32_t> empty(reply.without_records().begin(),
                                             reply.without_records().end());
-  for (const Reshard& reshard : stream->reshards) {
+  for (const Reshard& reshard : stream.reshards) {
     for (const ShardIndex parent : reshard.parents) {
-      const Shard& shard = *stream->FindShard(parent);
+      const Shard& shard = *stream.FindShard(parent);
       const Extent extent = shard.NewestExtent();
       const auto end = sealed.find(extent.log.value());
       if (end == sealed.end()) continue;
@@ -216,45 +242,64 @@ absl::Status StreamLifecycle::Round::TakeEnds(const v1::SealShardsCommand& seal,
   return absl::OkStatus();
 }
 
-void StreamLifecycle::Begin(StreamPtr stream) {
-  auto round = std::make_shared<Round>();
-  round->steps = StepsOf(*stream);
-  // Release 0.2 could restore a stream into a removed cell. It has no logs
-  // there.
-  const Cells cells = catalog_->cells();
-  for (StreamStep& step : round->steps) {
-    std::erase_if(step, [&cells](const auto& command) {
-      return command.second.has_drop_shards() && cells.IsRemoved(command.first);
-    });
+Task<> StreamLifecycle::RunRound(StreamPtr stream) {
+  const bool ok = co_await Advance(*stream);
+  absl::MutexLock lock(&mu_);
+  Drive& drive = drives_[stream->id];
+  drive.in_flight = false;
+  changed_ = true;
+  if (ok) {
+    drive.failures = 0;
+    // The catalogue here may not show it yet; that is no reason to repeat it.
+    drive.retry_at = clock_->MonotonicNow() + kRoundBackoff.Delay(0);
+    co_return;
   }
-  std::erase_if(round->steps,
-                [](const StreamStep& step) { return step.empty(); });
-  round->stream = std::move(stream);
-  // What the parents know is read here once they are sealed: a node that cannot
-  // must not seal them.
-  std::set<GroupId> groups;
-  for (const Reshard& reshard : round->stream->reshards) {
-    groups.insert(kMetaGroup);
-    for (const ShardIndex parent : reshard.parents)
-      groups.insert(round->stream->FindShard(parent)->group);
+  drive.retry_at =
+      clock_->MonotonicNow() + kRoundBackoff.Delay(drive.failures++);
+}
+
+Task<bool> StreamLifecycle::Advance(const Stream& stream) {
+  Round round{stream, StepsInCells(stream, catalog_->cells())};
+  const absl::Status fresh = co_await PassBarriers(
+      replicas_, GroupsReadByReshards(stream), StepContext());
+  if (!fresh.ok()) TellFailure(stream, fresh);
+  // After a long pause, this node might open a log whose row has been dropped
+  // and removed since.
+  if (!fresh.ok() || replicas_->LeaderOf(kMetaGroup) != replicas_->self())
+    co_return false;
+  co_await TakeSteps(&round);
+  co_await HandOver(&round);
+  // Nobody can write to what is sealed until its children are shown, so a
+  // failure does not hold those back.
+  if (!round.failure.ok() && round.ends.empty()) co_return false;
+  if (round.steps.empty() && !stream.kms_key_id.empty())
+    co_await AwaitAllNodes(stream);
+  co_return co_await Finish(round);
+}
+
+Task<> StreamLifecycle::TakeSteps(Round* round) {
+  for (const StreamStep& step : round->steps) {
+    std::vector<Task<ProposalOutcome>> proposals;
+    proposals.reserve(step.size());
+    for (const auto& [group, command] : step) {
+      proposals.push_back(
+          ProposeCommand(replicas_, group, command, StepContext()));
+    }
+    const std::vector<ProposalOutcome> outcomes =
+        co_await WhenAll(std::move(proposals));
+    auto outcome = outcomes.begin();
+    for (const auto& [group, command] : step)
+      round->failure.Update(round->TakeReply(group, command, *outcome++));
+    if (!round->failure.ok())
+      co_return TellFailure(round->stream, round->failure);
   }
-  AwaitBarriers(
-      groups, kStepTimeout, replicas_,
-      [this, round](const absl::Status& status) {
-        // After a long pause, this node might open a log whose row
-        // has been dropped and removed since.
-        if (status.ok() && replicas_->LeaderOf(kMetaGroup) == replicas_->self())
-          return TakeStep(round);
-        if (!status.ok()) TellFailure(*round->stream, status);
-        EndRound(round->stream->id, false);
-      });
 }
 
 // Only where all parents of a reshard are sealed: children are told once, of
 // all of their parents.
 ShardSet StreamLifecycle::ParentsToHandOver(const Round& round) {
   ShardSet parents;
-  for (const Reshard& reshard : round.stream->reshards) {
+  for (const Reshard& reshard : round.stream.reshards) {
     const bool is_sealed =
         std::all_of(reshard.parents.begin(), reshard.parents.end(),
                     [&](ShardIndex it) { return round.ends.contains(it); });
@@ -266,136 +311,57 @@ ShardSet StreamLifecycle::ParentsToHandOver(const Round& round) {
   return parents;
 }
 
-void StreamLifecycle::TakeStep(const RoundPtr& round) {
-  const StreamStep* step = nullptr;
-  {
-    absl::MutexLock lock(&mu_);
-    if (round->step < round->steps.size()) {
-      step = &round->steps[round->step];
-      round->replies_due = step->size();
-    }
-  }
-  if (step == nullptr) return HandOver(round);
-  for (const auto& [group, command] : *step) {
-    Propose(group, command,
-            [this, round, group = group,
-             command = &command](const ProposalOutcome& outcome) {
-              OnReply(round, group, *command, outcome);
-            });
-  }
-}
-
-void StreamLifecycle::OnReply(const RoundPtr& round, GroupId group,
-                              const v1::Command& command,
-                              const ProposalOutcome& outcome) {
-  absl::Status failure;
-  {
-    absl::MutexLock lock(&mu_);
-    round->failure.Update(outcome.status);
-    if (outcome.status.ok())
-      round->failure.Update(round->TakeReply(group, command, outcome));
-    if (--round->replies_due > 0) return;
-    ++round->step;
-    failure = round->failure;
-  }
-  if (failure.ok()) return TakeStep(round);
-  TellFailure(*round->stream, failure);
-  // Nobody can write to what is sealed until its children are shown.
-  if (!round->ends.empty()) return HandOver(round);
-  EndRound(round->stream->id, false);
-}
-
 // Whoever put to the sealed shards exactly once is made known to their
 // children, before these are shown.
-void StreamLifecycle::HandOver(const RoundPtr& round) {
-  ShardSet parents;
-  {
-    absl::MutexLock lock(&mu_);
-    parents = ParentsToHandOver(*round);
-  }
-  if (parents.empty()) {
-    return FinishWhenAllKnow(round, clock_->MonotonicNow() + kStepTimeout);
-  }
-  handover_.Run(round->stream, parents,
-                catalog_->format_level() >= kProducerArchiveFormatLevel,
-                [this, round](const ProducerHandover::Outcome& outcome) {
-                  OnHandedOver(round, outcome);
-                });
-}
-
-void StreamLifecycle::OnHandedOver(const RoundPtr& round,
-                                   const ProducerHandover::Outcome& outcome) {
-  if (outcome.status.ok()) return Finish(round);
-  TellFailure(*round->stream, outcome.status);
-  bool has_ends = false;
-  {
-    absl::MutexLock lock(&mu_);
-    round->failure.Update(outcome.status);
-    for (const ShardIndex parent : outcome.untold) round->ends.erase(parent);
-    has_ends = !round->ends.empty();
-  }
-  if (has_ends) return Finish(round);
-  EndRound(round->stream->id, false);
+Task<> StreamLifecycle::HandOver(Round* round) {
+  const ShardSet parents = ParentsToHandOver(*round);
+  if (parents.empty()) co_return;
+  const ProducerHandover::Outcome outcome = co_await handover_.Run(
+      round->stream, parents,
+      catalog_->format_level() >= kProducerArchiveFormatLevel);
+  if (outcome.status.ok()) co_return;
+  TellFailure(round->stream, outcome.status);
+  round->failure.Update(outcome.status);
+  for (const ShardIndex parent : outcome.untold) round->ends.erase(parent);
 }
 
 // Once a stream is ACTIVE again no node writes its records in the clear, as one
 // would that has not heard yet that they are to be encrypted.
-void StreamLifecycle::FinishWhenAllKnow(const RoundPtr& round,
-                                        absl::Duration deadline) {
-  const Stream& stream = *round->stream;
-  if (!round->steps.empty() || stream.kms_key_id.empty()) return Finish(round);
-  LogIndex applied = 0;
-  {
-    absl::MutexLock lock(&mu_);
-    applied = applied_;
+Task<> StreamLifecycle::AwaitAllNodes(const Stream& stream) {
+  const RequestContext context = StepContext();
+  while (true) {
+    LogIndex applied = 0;
+    {
+      absl::MutexLock lock(&mu_);
+      applied = applied_;
+    }
+    const NodeId behind = FindBehind(replicas_->KnownNodes(), applied);
+    if (behind == NodeId()) co_return;
+    if (context.TimeLeft() <= absl::ZeroDuration()) {
+      LogWarning(absl::StrCat("node ", behind.value(),
+                              " is lagging and may not encrypt puts to stream ",
+                              stream.name, " yet"));
+      co_return;
+    }
+    co_await timers_->Sleep(kLookAtNodesPeriod);
   }
-  const NodeId behind = FindBehind(replicas_->KnownNodes(), applied);
-  if (behind == NodeId()) return Finish(round);
-  if (clock_->MonotonicNow() >= deadline) {
-    LogWarning(absl::StrCat("node ", behind.value(),
-                            " is lagging and may not encrypt puts to stream ",
-                            stream.name, " yet"));
-    return Finish(round);
-  }
-  timers_->After(kLookAtNodesPeriod, [this, round, deadline] {
-    FinishWhenAllKnow(round, deadline);
-  });
 }
 
-void StreamLifecycle::Finish(const RoundPtr& round) {
-  v1::Command finish = FinishOf(*round->stream, round->ends);
-  if (finish.has_complete_retention()) {
-    SetHorizon(*catalog_, *clock_, *round->stream,
-               finish.mutable_complete_retention());
-  }
-  Propose(kMetaGroup, finish, [this, round](const ProposalOutcome& outcome) {
-    const Stream& stream = *round->stream;
-    if (!outcome.status.ok()) TellFailure(stream, outcome.status);
-    const bool done = outcome.status.ok() && round->failure.ok();
-    if (done) LogInfo(DescribeFinish(stream));
-    EndRound(stream.id, done);
-  });
+Task<bool> StreamLifecycle::Finish(const Round& round) {
+  const Stream& stream = round.stream;
+  v1::Command finish = FinishOf(stream, round.ends);
+  if (finish.has_complete_retention())
+    SetHorizon(*catalog_, *clock_, stream, finish.mutable_complete_retention());
+  const ProposalOutcome outcome = co_await ProposeCommand(
+      replicas_, kMetaGroup, std::move(finish), StepContext());
+  if (!outcome.status.ok()) TellFailure(stream, outcome.status);
+  const bool done = outcome.status.ok() && round.failure.ok();
+  if (done) LogInfo(DescribeFinish(stream));
+  co_return done;
 }
 
-void StreamLifecycle::EndRound(StreamId stream, bool ok) {
-  absl::MutexLock lock(&mu_);
-  Drive& drive = drives_[stream];
-  drive.in_flight = false;
-  changed_ = true;
-  if (ok) {
-    drive.failures = 0;
-    // The catalogue here may not show it yet; that is no reason to repeat it.
-    drive.retry_at = clock_->MonotonicNow() + kRoundBackoff.Delay(0);
-    return;
-  }
-  drive.retry_at =
-      clock_->MonotonicNow() + kRoundBackoff.Delay(drive.failures++);
-}
-
-void StreamLifecycle::Propose(GroupId group, const v1::Command& command,
-                              absl::AnyInvocable<void(ProposalOutcome)> done) {
-  replicas_->Propose(ProposalOfCommand(group, command.SerializeAsString(),
-                                       kStepTimeout, std::move(done)));
+RequestContext StreamLifecycle::StepContext() const {
+  return {clock_, kStepTimeout};
 }
 
 }  // namespace trireme

@@ -70,7 +70,7 @@ class StreamLifecycle : public AppliedObserver {
   // True if it has ended the stream's state without a failure.
   Task<bool> Advance(const Stream& stream);
   Task<> TakeSteps(Round* round);
-  Task<> HandOver(ShardSet parents, Round* round);
+  Task<> HandOver(Round* round);
   static ShardSet ParentsToHandOver(const Round& round);
   Task<> AwaitAllNodes(const Stream& stream);
   Task<bool> Finish(const Round& round);

@@ -46,7 +46,7 @@ absl::Status Replaced() {
 
 void ShardClaims::Add(const WantedShard& wanted,
                       std::weak_ptr<Subscription> subscription,
-                      Decided decided) {
+                      Resume<absl::Status> decided) {
   absl::MutexLock lock(&mu_);
   // Pruned when it has doubled: constant work a subscription.
   if (all_.size() >= prune_at_) Prune();
@@ -68,7 +68,7 @@ bool ShardClaims::IsOpen(const ClaimKey& key, uint64_t subscription) const {
   const auto [begin, end] = all_.equal_range(key);
   return std::any_of(begin, end, [subscription](const auto& one) {
     return one.second.wanted.subscription == subscription &&
-           one.second.decided != nullptr;
+           one.second.decided.has_value();
   });
 }
 
@@ -78,7 +78,7 @@ void ShardClaims::GiveUp(const ClaimKey& key, uint64_t subscription,
   {
     absl::MutexLock lock(&mu_);
     const auto found = Find(key, subscription);
-    if (found == all_.end() || found->second.decided == nullptr) return;
+    if (found == all_.end() || !found->second.decided.has_value()) return;
     jobs.push_back(EndOf(std::move(found->second), std::move(why)));
     all_.erase(found);
   }
@@ -179,7 +179,7 @@ void ShardClaims::OnClaim(const ClaimKey& key, uint64_t subscription,
                           int64_t refused_for_ms, Jobs* jobs) {
   if (refused_for_ms > 0) {
     const auto refused = Find(key, subscription);
-    if (refused == all_.end() || refused->second.decided == nullptr) return;
+    if (refused == all_.end() || !refused->second.decided.has_value()) return;
     const std::string what = refused->second.wanted.what;
     jobs->push_back(
         EndOf(std::move(refused->second), HeldByAnother(what, refused_for_ms)));
@@ -190,14 +190,14 @@ void ShardClaims::OnClaim(const ClaimKey& key, uint64_t subscription,
   while (held != all_.end() && held->first == key) {
     Held& one = held->second;
     if (one.wanted.subscription == subscription) {
-      if (one.decided != nullptr) {
-        jobs->push_back([decided = std::move(one.decided)]() mutable {
+      if (one.decided.has_value()) {
+        jobs->push_back([decided = *std::move(one.decided)]() mutable {
           decided(absl::OkStatus());
         });
-        one.decided = nullptr;
+        one.decided.reset();
       }
       ++held;
-    } else if (one.decided == nullptr) {
+    } else if (!one.decided.has_value()) {
       const std::string what = one.wanted.what;
       jobs->push_back(EndOf(std::move(one), TakenOver(what)));
       held = all_.erase(held);
@@ -237,7 +237,7 @@ void ShardClaims::End(absl::FunctionRef<bool(const Held&)> is_over,
 
 WorkPool::Job ShardClaims::EndOf(Held held, absl::Status why) {
   return [held = std::move(held), why = std::move(why)]() mutable {
-    if (held.decided != nullptr) return held.decided(std::move(why));
+    if (held.decided.has_value()) return (*held.decided)(std::move(why));
     if (const auto subscription = held.subscription.lock()) {
       subscription->Stop(std::move(why));
     }
@@ -246,8 +246,8 @@ WorkPool::Job ShardClaims::EndOf(Held held, absl::Status why) {
 
 void ShardClaims::Prune() {
   for (auto held = all_.begin(); held != all_.end();) {
-    const bool gone =
-        held->second.decided == nullptr && held->second.subscription.expired();
+    const bool gone = !held->second.decided.has_value() &&
+                      held->second.subscription.expired();
     held = gone ? all_.erase(held) : std::next(held);
   }
   prune_at_ = std::max<size_t>(64, 2 * all_.size());
