@@ -11,6 +11,21 @@
 #include "storage/base/shard_id.h"
 
 namespace trireme {
+namespace {
+
+// Points the request's views at copies, and returns those.
+std::forward_list<std::string> CopyViewedStrings(
+    SubscribeToShardRequest* request) {
+  std::forward_list<std::string> copies;
+  for (absl::string_view* view :
+       {&request->stream.name, &request->stream.arn, &request->stream.id,
+        &request->shard_id, &request->position.sequence_number,
+        &request->consumer_arn})
+    *view = copies.emplace_front(*view);
+  return copies;
+}
+
+}  // namespace
 
 absl::StatusOr<std::shared_ptr<Subscription>> SubscribeOperations::Subscribe(
     const SubscribeToShardRequest& request, SubscriptionSink* sink,
@@ -25,13 +40,7 @@ Task<> SubscribeOperations::Begin(SubscribeToShardRequest request,
                                   std::shared_ptr<Subscription> subscription,
                                   RequestContext context) {
   // The caller's strings are valid only until the first wait.
-  std::forward_list<std::string> copies;
-  for (absl::string_view* view :
-       {&request.stream.name, &request.stream.arn, &request.stream.id,
-        &request.shard_id, &request.position.sequence_number,
-        &request.consumer_arn})
-    *view = copies.emplace_front(*view);
-
+  const std::forward_list<std::string> copies = CopyViewedStrings(&request);
   absl::StatusOr<ShardPosition> position;
   if (request.consumer_arn.empty()) {
     position = co_await FindPosition(request.stream, request, context);

@@ -106,17 +106,17 @@ absl::StatusOr<std::vector<v1::Command>> ImportsOfArchives(
 }  // namespace
 
 // One command for one child.
-struct ProducerHandover::Import {
+struct ProducerHandover::ChildImport {
   const Reshard* reshard = nullptr;
   GroupId group;
   std::string command;
 };
 
-struct ProducerHandover::Progress {
+struct ProducerHandover::RunState {
   const Stream& stream;
   const bool may_archive;
   std::deque<const Reshard*> reshards;  // Not prepared yet.
-  std::deque<Import> imports;           // Not proposed yet.
+  std::deque<ChildImport> imports;      // Not proposed yet.
   Outcome outcome;
 
   void Note(const absl::Status& status,
@@ -132,18 +132,18 @@ struct ProducerHandover::Progress {
 Task<ProducerHandover::Outcome> ProducerHandover::Run(const Stream& stream,
                                                       const ShardSet& parents,
                                                       bool may_archive) {
-  Progress progress{stream, may_archive};
+  RunState state{stream, may_archive};
   for (const Reshard& reshard : stream.reshards) {
-    if (HasAny(reshard.parents, parents)) progress.reshards.push_back(&reshard);
+    if (HasAny(reshard.parents, parents)) state.reshards.push_back(&reshard);
   }
-  co_await AwaitSeals(&progress);
-  while (!progress.reshards.empty() || !progress.imports.empty()) {
+  co_await AwaitSeals(&state);
+  while (!state.reshards.empty() || !state.imports.empty()) {
     // Not on a thread of the replica: it reads the store.
     co_await timers_->Sleep(absl::ZeroDuration());
-    std::vector<Import> imports = TakeImports(&progress);
+    std::vector<ChildImport> imports = TakeImports(&state);
     std::vector<Task<ProposalOutcome>> proposals;
     proposals.reserve(imports.size());
-    for (Import& import : imports) {
+    for (ChildImport& import : imports) {
       proposals.push_back(Propose(
           replicas_, ProposalOfCommand(import.group, std::move(import.command),
                                        kHandoverTimeout, nullptr)));
@@ -151,16 +151,16 @@ Task<ProducerHandover::Outcome> ProducerHandover::Run(const Stream& stream,
     const std::vector<ProposalOutcome> outcomes =
         co_await WhenAll(std::move(proposals));
     for (size_t i = 0; i < imports.size(); ++i)
-      progress.Note(outcomes[i].status, imports[i].reshard->parents);
+      state.Note(outcomes[i].status, imports[i].reshard->parents);
   }
-  co_return std::move(progress.outcome);
+  co_return std::move(state.outcome);
 }
 
-Task<> ProducerHandover::AwaitSeals(Progress* progress) {
+Task<> ProducerHandover::AwaitSeals(RunState* state) {
   std::map<GroupId, std::vector<ShardIndex>> by_group;
-  for (const Reshard* reshard : progress->reshards) {
+  for (const Reshard* reshard : state->reshards) {
     for (const ShardIndex parent : reshard->parents)
-      by_group[progress->stream.FindShard(parent)->group].push_back(parent);
+      by_group[state->stream.FindShard(parent)->group].push_back(parent);
   }
   const RequestContext context(clock_, kHandoverTimeout);
   std::vector<Task<absl::Status>> barriers;
@@ -170,27 +170,26 @@ Task<> ProducerHandover::AwaitSeals(Progress* progress) {
   const std::vector<absl::Status> results =
       co_await WhenAll(std::move(barriers));
   auto result = results.begin();
-  for (const auto& [group, parents] : by_group)
-    progress->Note(*result++, parents);
+  for (const auto& [group, parents] : by_group) state->Note(*result++, parents);
 }
 
-std::vector<ProducerHandover::Import> ProducerHandover::TakeImports(
-    Progress* progress) const {
-  std::vector<Import> taken;
+std::vector<ProducerHandover::ChildImport> ProducerHandover::TakeImports(
+    RunState* state) const {
+  std::vector<ChildImport> taken;
   uint64_t bytes = 0;
   while (true) {
-    for (; !progress->imports.empty(); progress->imports.pop_front()) {
-      Import& import = progress->imports.front();
-      if (progress->HasFailed(*import.reshard)) continue;
+    for (; !state->imports.empty(); state->imports.pop_front()) {
+      ChildImport& import = state->imports.front();
+      if (state->HasFailed(*import.reshard)) continue;
       bytes += import.command.size();
       if (!taken.empty() && bytes > kBytesInFlightMax) return taken;
       taken.push_back(std::move(import));
     }
-    if (progress->reshards.empty()) return taken;
-    const Reshard& reshard = *progress->reshards.front();
-    progress->reshards.pop_front();
-    if (!progress->HasFailed(reshard))
-      progress->Note(Prepare(reshard, progress), reshard.parents);
+    if (state->reshards.empty()) return taken;
+    const Reshard& reshard = *state->reshards.front();
+    state->reshards.pop_front();
+    if (!state->HasFailed(reshard))
+      state->Note(Prepare(reshard, state), reshard.parents);
   }
 }
 
@@ -218,11 +217,11 @@ absl::StatusOr<std::vector<ProducerRow>> ProducerHandover::ReadParents(
 }
 
 absl::Status ProducerHandover::Prepare(const Reshard& reshard,
-                                       Progress* progress) const {
+                                       RunState* state) const {
   ASSIGN_OR_RETURN(std::vector<ProducerRow> rows,
-                   ReadParents(progress->stream, reshard));
+                   ReadParents(state->stream, reshard));
   // Another node may have seen format level 5 before this one.
-  const bool archives = progress->may_archive ||
+  const bool archives = state->may_archive ||
                         std::ranges::any_of(rows, [](const ProducerRow& row) {
                           return row.is_archive() || row.is_released;
                         });
@@ -234,10 +233,10 @@ absl::Status ProducerHandover::Prepare(const Reshard& reshard,
   }
   for (v1::Command& command : commands) {
     v1::ImportProducersCommand& import = *command.mutable_import_producers();
-    import.set_stream_id(progress->stream.id.value());
+    import.set_stream_id(state->stream.id.value());
     for (const Shard& child : reshard.children) {
       import.set_shard(child.NewestExtent().log.value());
-      progress->imports.push_back(
+      state->imports.push_back(
           {&reshard, child.group, command.SerializeAsString()});
     }
   }

@@ -49,19 +49,19 @@ class ProducerHandover {
                     bool may_archive);
 
  private:
-  struct Import;
-  struct Progress;
+  struct ChildImport;
+  struct RunState;
 
   // Ends once this replica has applied the seals.
-  Task<> AwaitSeals(Progress* progress);
+  Task<> AwaitSeals(RunState* state);
   // The next commands, one reshard after the other, and as many as may be in
   // flight together.
-  std::vector<Import> TakeImports(Progress* progress) const;
+  std::vector<ChildImport> TakeImports(RunState* state) const;
   // All that the parents of a reshard know.
   absl::StatusOr<std::vector<ProducerRow>> ReadParents(
       const Stream& stream, const Reshard& reshard) const;
   // Queues the commands for the children of a reshard.
-  absl::Status Prepare(const Reshard& reshard, Progress* progress) const;
+  absl::Status Prepare(const Reshard& reshard, RunState* state) const;
 
   // Set at construction.
   Replicas* const replicas_;

@@ -33,12 +33,10 @@ class ConsumerGroupOperationsTest : public ::testing::Test {
   ConsumerGroupOperations& groups() { return node_.broker.consumer_groups(); }
   absl::StatusOr<JoinedGroup> Join(const std::string& worker,
                                    JoinGroupRequest request = {}) {
-    TestNode::Answer<JoinedGroup> answer;
     if (request.stream.name.empty()) request.stream.name = "s";
     if (request.group_name.empty()) request.group_name = "g";
     request.worker_id = worker;
-    groups().Join(request, TestNode::kTimeout, answer.Callback());
-    return node_.Take(answer);
+    return node_.Run(groups().Join(request, node_.Context()));
   }
   // Joins, and waits until leases are assigned.
   WorkerHandle Start(const std::string& worker) {
@@ -50,9 +48,8 @@ class ConsumerGroupOperationsTest : public ::testing::Test {
   absl::StatusOr<WorkerLeases> Heartbeat(const WorkerHandle& worker,
                                          std::vector<LeaseRef> leases = {},
                                          const std::string& worker_id = "") {
-    TestNode::Answer<WorkerLeases> answer;
-    groups().Heartbeat({worker, worker_id, leases}, TestNode::kTimeout,
-                       answer.Callback());
+    const auto answer = node_.Begin(
+        groups().Heartbeat({worker, worker_id, leases}, node_.Context()));
     node_.Advance(absl::Milliseconds(50));
     return node_.Take(answer);
   }
@@ -65,42 +62,26 @@ class ConsumerGroupOperationsTest : public ::testing::Test {
     ShardCheckpoint checkpoint;
     checkpoint.lease = {shard, counter, {}};
     checkpoint.position = {number.empty(), number, 0};
-    TestNode::Answer<std::vector<absl::Status>> answer;
-    groups().Checkpoint(worker, {checkpoint}, TestNode::kTimeout,
-                        answer.Callback());
-    const auto results = node_.Take(answer);
+    const auto results =
+        node_.Run(groups().Checkpoint(worker, {checkpoint}, node_.Context()));
     return results.ok() ? results->at(0) : results.status();
   }
   absl::StatusOr<DescribeGroupResponse> Describe(int max_results = 0,
                                                  std::string token = "",
                                                  std::string name = "g") {
-    TestNode::Answer<DescribeGroupResponse> answer;
-    groups().Describe({{{"s"}, name}, max_results, token}, TestNode::kTimeout,
-                      answer.Callback());
-    return node_.Take(answer);
+    return node_.Run(groups().Describe({{{"s"}, name}, max_results, token},
+                                       node_.Context()));
   }
   std::string Put(const std::string& key) {
     const auto put = node_.Put("s", key, "data");
     EXPECT_OK(put);
     return put->sequence_number.ToString();
   }
-  // What the operation answers with a status.
-  template <typename Run>
-  absl::Status StatusOf(Run run) {
-    absl::Status status = absl::InternalError("not answered");
-    run([&status](absl::Status got) { status = std::move(got); });
-    node_.Settle();
-    return status;
-  }
   absl::Status Leave(const WorkerHandle& worker) {
-    return StatusOf([&](auto done) {
-      groups().Leave(worker, TestNode::kTimeout, std::move(done));
-    });
+    return node_.Run(groups().Leave(worker, node_.Context()));
   }
   absl::Status Delete(const std::string& name) {
-    return StatusOf([&](auto done) {
-      groups().Delete({{"s"}, name}, TestNode::kTimeout, std::move(done));
-    });
+    return node_.Run(groups().Delete({{"s"}, name}, node_.Context()));
   }
 
   TestNode node_;
@@ -149,17 +130,15 @@ TEST_F(ConsumerGroupOperationsTest, OneThatWasReplacedIsToldSo) {
 
 TEST_F(ConsumerGroupOperationsTest, OneThatDrainsIsGivenNothing) {
   const WorkerHandle a = Start("a");
-  TestNode::Answer<WorkerLeases> answer;
-  groups().Heartbeat({a, "a", {}, /*draining=*/true}, TestNode::kTimeout,
-                     answer.Callback());
+  const auto answer = node_.Begin(
+      groups().Heartbeat({a, "a", {}, /*draining=*/true}, node_.Context()));
   node_.Advance(absl::Milliseconds(50));
   const uint64_t counter = node_.Take(answer)->leases.at(0).lease->counter;
   // It has what it has until it releases it, or another one comes.
   node_.Advance(absl::Seconds(2));
-  TestNode::Answer<std::vector<absl::Status>> released;
-  groups().Release(a, {{kShard0, counter, {}}}, TestNode::kTimeout,
-                   released.Callback());
-  ASSERT_OK(node_.Take(released)->at(0));
+  ASSERT_OK(
+      node_.Run(groups().Release(a, {{kShard0, counter, {}}}, node_.Context()))
+          ->at(0));
   node_.Advance(absl::Seconds(2));
   EXPECT_EQ(Describe()->rows[0].found.lease->owner, 0u);
   const WorkerHandle b = Start("b");
@@ -204,19 +183,22 @@ TEST_F(ConsumerGroupOperationsTest, WhatIsNoCheckpointIsRefusedAsAWhole) {
   EXPECT_EQ(ReasonOf(behind), ErrorReason::kInvalidArgument);
   EXPECT_THAT(std::string(behind.message()),
               HasSubstr("is before the current checkpoint"));
-  TestNode::Answer<std::vector<absl::Status>> none;
-  groups().Checkpoint(worker, {}, TestNode::kTimeout, none.Callback());
-  EXPECT_EQ(ReasonOf(node_.Take(none).status()), ErrorReason::kValidation);
+  EXPECT_EQ(
+      ReasonOf(
+          node_.Run(groups().Checkpoint(worker, {}, node_.Context())).status()),
+      ErrorReason::kValidation);
   const std::string big(kPendingStateBytesMax + 1, 'x');
   ShardCheckpoint pending;
   pending.lease = {kShard0, counter, {}};
   pending.position.sequence_number = second;
   pending.pending = true;
   pending.pending_state = big;
-  TestNode::Answer<std::vector<absl::Status>> answer;
-  groups().Checkpoint(worker, {pending}, TestNode::kTimeout, answer.Callback());
-  EXPECT_THAT(std::string(node_.Take(answer).status().message()),
-              HasSubstr("65537 bytes; the limit is 65536"));
+  EXPECT_THAT(
+      std::string(
+          node_.Run(groups().Checkpoint(worker, {pending}, node_.Context()))
+              .status()
+              .message()),
+      HasSubstr("65537 bytes; the limit is 65536"));
 }
 
 TEST_F(ConsumerGroupOperationsTest, ADescriptionTellsHowFarBehindShardsAre) {
@@ -274,10 +256,8 @@ TEST_F(ConsumerGroupOperationsTest, ALeaseIsHandedOffToTheOneThatIsNamed) {
   const WorkerHandle a = Start("a");
   ASSERT_OK(Join("b"));
   const auto assign = [this](const char* shard, const char* worker) {
-    return StatusOf([&](auto done) {
-      groups().Assign({{"s"}, "g"}, {{shard, worker}}, TestNode::kTimeout,
-                      std::move(done));
-    });
+    return node_.Run(
+        groups().Assign({{"s"}, "g"}, {{shard, worker}}, node_.Context()));
   };
   EXPECT_EQ(ReasonOf(assign(kShard0, "c")), ErrorReason::kResourceNotFound);
   EXPECT_EQ(ReasonOf(assign(kShard1, "b")), ErrorReason::kResourceNotFound);
@@ -285,10 +265,10 @@ TEST_F(ConsumerGroupOperationsTest, ALeaseIsHandedOffToTheOneThatIsNamed) {
   const auto leases = Heartbeat(a);
   const Lease& lease = *leases->leases.at(0).lease;
   EXPECT_NE(lease.next_owner, 0u);
-  TestNode::Answer<std::vector<absl::Status>> answer;
-  groups().Release(a, {{kShard0, lease.counter, {}}}, TestNode::kTimeout,
-                   answer.Callback());
-  EXPECT_OK(node_.Take(answer)->at(0));
+  EXPECT_OK(node_
+                .Run(groups().Release(a, {{kShard0, lease.counter, {}}},
+                                      node_.Context()))
+                ->at(0));
   EXPECT_THAT(Heartbeat(a)->leases, IsEmpty());
 }
 
@@ -318,18 +298,14 @@ TEST_F(ConsumerGroupOperationsTest, GroupsAreListedResetAndDeleted) {
   JoinGroupRequest other;
   other.group_name = "a";
   ASSERT_OK(Join("w", other));
-  TestNode::Answer<std::vector<ConsumerGroupSummary>> list;
-  groups().List({"s"}, TestNode::kTimeout, list.Callback());
-  const auto all = node_.Take(list);
+  const auto all = node_.Run(groups().List({"s"}, node_.Context()));
   ASSERT_THAT(*all, SizeIs(2));
   EXPECT_EQ(all->at(0).name, "a");
   EXPECT_EQ(all->at(1).lease_count, 1u);
   EXPECT_EQ(all->at(1).free_lease_count, 1u);
   const auto reset = [this] {
-    return StatusOf([this](auto done) {
-      groups().Reset({{"s"}, "g"}, {ShardIteratorType::kLatest},
-                     TestNode::kTimeout, std::move(done));
-    });
+    return node_.Run(groups().Reset({{"s"}, "g"}, {ShardIteratorType::kLatest},
+                                    node_.Context()));
   };
   EXPECT_EQ(ReasonOf(reset()), ErrorReason::kResourceInUse);
   EXPECT_EQ(ReasonOf(Delete("g")), ErrorReason::kResourceInUse);
@@ -393,10 +369,8 @@ class ResetShardTest : public ConsumerGroupOperationsTest {
   absl::StatusOr<ResetShardResponse> Reset(
       absl::string_view shard_id, const StartingPosition& from,
       std::optional<uint64_t> sub_sequence = std::nullopt) {
-    TestNode::Answer<ResetShardResponse> answer;
-    groups().ResetShard({{{"s"}, "g"}, shard_id, from, sub_sequence},
-                        TestNode::kTimeout, answer.Callback());
-    return node_.Take(answer);
+    return node_.Run(groups().ResetShard(
+        {{{"s"}, "g"}, shard_id, from, sub_sequence}, node_.Context()));
   }
   std::string ErrorOf(absl::string_view shard_id, const StartingPosition& from,
                       std::optional<uint64_t> sub_sequence = std::nullopt) {

@@ -25,9 +25,6 @@ class ConsumerGroupStartsTest : public ::testing::Test {
   }
 
   ConsumerGroupOperations& groups() { return node_.broker.consumer_groups(); }
-  static ConsumerGroupOperations::StatusDone ExpectOk() {
-    return [](const absl::Status& status) { EXPECT_OK(status); };
-  }
   void Put(const std::string& data) {
     EXPECT_OK(node_.Put("s", "k", data));
     node_.Advance(absl::Seconds(1));
@@ -54,13 +51,10 @@ class ConsumerGroupStartsTest : public ::testing::Test {
     request.group_name = "g";
     request.worker_id = "w";
     request.from = from;
-    TestNode::Answer<JoinedGroup> joined;
-    groups().Join(request, TestNode::kTimeout, joined.Callback());
-    return node_.Take(joined);
+    return node_.Run(groups().Join(request, node_.Context()));
   }
   void Leave(const WorkerHandle& worker) {
-    groups().Leave(worker, TestNode::kTimeout, ExpectOk());
-    node_.Settle();
+    EXPECT_OK(node_.Run(groups().Leave(worker, node_.Context())));
   }
   void CreateGroup(const StartingPosition& from = {}) {
     Leave(Join(from).value().worker);
@@ -71,8 +65,8 @@ class ConsumerGroupStartsTest : public ::testing::Test {
   std::vector<std::string> Work(bool checkpoints = false) {
     const WorkerHandle worker = Join().value().worker;
     node_.Advance(absl::Milliseconds(250));
-    TestNode::Answer<WorkerLeases> answer;
-    groups().Heartbeat({worker}, TestNode::kTimeout, answer.Callback());
+    const auto answer =
+        node_.Begin(groups().Heartbeat({worker}, node_.Context()));
     node_.Advance(absl::Milliseconds(50));
     const WorkerLeases held = node_.Take(answer).value();
     EXPECT_FALSE(held.leases.empty());
@@ -127,10 +121,10 @@ class ConsumerGroupStartsTest : public ::testing::Test {
     const std::string number = last.ToString();
     const ShardCheckpoint checkpoint{{id, lease.lease.value().counter},
                                      {false, number, 0}};
-    TestNode::Answer<std::vector<absl::Status>> answer;
-    groups().Checkpoint(worker, {checkpoint}, TestNode::kTimeout,
-                        answer.Callback());
-    EXPECT_OK(node_.Take(answer).value().at(0));
+    EXPECT_OK(
+        node_.Run(groups().Checkpoint(worker, {checkpoint}, node_.Context()))
+            .value()
+            .at(0));
   }
 
   LeaseAssigner assigner_;
@@ -141,9 +135,8 @@ TEST_F(ConsumerGroupStartsTest, LatestIsFixedWhenTheGroupIsCreatedOrReset) {
   CreateGroup({ShardIteratorType::kLatest});
   Put("after");
   EXPECT_THAT(Work(), ElementsAre("after"));
-  groups().Reset({{"s"}, "g"}, {ShardIteratorType::kLatest}, TestNode::kTimeout,
-                 ExpectOk());
-  node_.Settle();
+  EXPECT_OK(node_.Run(groups().Reset({{"s"}, "g"}, {ShardIteratorType::kLatest},
+                                     node_.Context())));
   Put("after the reset");
   Split("0", kMiddleHashKey);
   EXPECT_THAT(Work(), ElementsAre("after the reset"));
@@ -156,8 +149,7 @@ TEST_F(ConsumerGroupStartsTest, AShardThatClosesDuringTheJoinIsStillRead) {
   request.group_name = "g";
   request.worker_id = "w";
   request.from = {ShardIteratorType::kLatest};
-  TestNode::Answer<JoinedGroup> joined;
-  groups().Join(request, TestNode::kTimeout, joined.Callback());
+  const auto joined = node_.Begin(groups().Join(request, node_.Context()));
   node_.Settle();
   node_.replicas.holding = false;
   Put("meanwhile");
@@ -217,9 +209,7 @@ TEST_F(ConsumerGroupStartsTest, AResetOfOneShardExpectsWhatIsLeft) {
   request.group = {{"s"}, "g"};
   request.shard_id = "0";
   request.from = {kTrimHorizon};
-  TestNode::Answer<ResetShardResponse> reset;
-  groups().ResetShard(request, TestNode::kTimeout, reset.Callback());
-  ASSERT_OK(node_.Take(reset));
+  ASSERT_OK(node_.Run(groups().ResetShard(request, node_.Context())));
   Pass(absl::Hours(1));
   EXPECT_THAT(Work(), ElementsAre("left"));
   Pass(absl::Hours(25));

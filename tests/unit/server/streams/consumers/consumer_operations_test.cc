@@ -24,38 +24,27 @@ class ConsumerOperationsTest : public ::testing::Test {
   absl::StatusOr<FoundConsumer> Register(const std::string& name,
                                          const StreamAddress& stream = {"s"},
                                          const Tags& tags = {}) {
-    TestNode::Answer<FoundConsumer> answer;
-    node_.broker.consumers().Register({stream, name, tags}, TestNode::kTimeout,
-                                      answer.Callback());
-    return node_.Take(answer);
+    return node_.Run(node_.broker.consumers().Register({stream, name, tags},
+                                                       node_.Context()));
   }
   absl::StatusOr<FoundConsumer> Describe(const ConsumerAddress& address) {
-    TestNode::Answer<FoundConsumer> answer;
-    node_.broker.consumers().Describe(address, TestNode::kTimeout,
-                                      answer.Callback());
-    return node_.Take(answer);
+    return node_.Run(
+        node_.broker.consumers().Describe(address, node_.Context()));
   }
   absl::Status Deregister(const ConsumerAddress& address) {
-    absl::Status status = absl::InternalError("not answered");
-    node_.broker.consumers().Deregister(
-        address, TestNode::kTimeout, [&](absl::Status got) { status = got; });
-    node_.Settle();
-    return status;
+    return node_.Run(
+        node_.broker.consumers().Deregister(address, node_.Context()));
   }
   absl::StatusOr<ListConsumersResponse> List(
       const std::string& token = "", int max = 0,
       std::optional<absl::Time> created = std::nullopt,
       const std::string& stream = "s") {
-    TestNode::Answer<ListConsumersResponse> answer;
-    node_.broker.consumers().List({{stream}, token, max, created},
-                                  TestNode::kTimeout, answer.Callback());
-    return node_.Take(answer);
+    return node_.Run(node_.broker.consumers().List(
+        {{stream}, token, max, created}, node_.Context()));
   }
   absl::StatusOr<Tags> ListTags(const std::string& arn) {
-    TestNode::Answer<ListTagsResponse> answer;
-    node_.broker.resources().ListTags({{"", arn, true}, "", 0},
-                                      TestNode::kTimeout, answer.Callback());
-    auto tags = node_.Take(answer);
+    auto tags = node_.Run(node_.broker.resources().ListTags(
+        {{"", arn, true}, "", 0}, node_.Context()));
     if (!tags.ok()) return tags.status();
     return tags->tags;
   }
@@ -102,10 +91,8 @@ TEST_F(ConsumerOperationsTest, RefusalsNameTheConsumerTheStreamAndTheLimit) {
   EXPECT_THAT(status.message(),
               HasSubstr("Stream s under account 000000000000 has 20 registered "
                         "consumers; the limit is 20"));
-  TestNode::Answer<AccountSettings> committed;
-  node_.broker.account_settings().Update({true}, TestNode::kTimeout,
-                                         committed.Callback());
-  ASSERT_OK(node_.Take(committed));
+  ASSERT_OK(node_.Run(
+      node_.broker.account_settings().Update({true}, node_.Context())));
   for (int i = 20; i < 50; ++i) ASSERT_OK(Register(absl::StrCat("c", i)));
   EXPECT_THAT(Register("one-more").status().message(),
               HasSubstr("the limit is 50"));
@@ -199,21 +186,13 @@ TEST_F(ConsumerOperationsTest, AListIsOfTheStreamThatIsMeant) {
 TEST_F(ConsumerOperationsTest, AConsumersTagsAreNamedByItsArn) {
   ASSERT_OK(Register("c", {"s"}, {{"team", "a"}}));
   const auto add = [&](const Tags& tags) {
-    absl::Status status = absl::InternalError("not answered");
-    node_.broker.resources().AddTags({{"", kArn, true}, tags},
-                                     TestNode::kTimeout,
-                                     [&](absl::Status got) { status = got; });
-    node_.Settle();
-    return status;
+    return node_.Run(node_.broker.resources().AddTags({{"", kArn, true}, tags},
+                                                      node_.Context()));
   };
   ASSERT_OK(add({{"team", "b"}, {"env", "prod"}}));
   EXPECT_EQ(*ListTags(kArn), (Tags{{"env", "prod"}, {"team", "b"}}));
-  absl::Status removed = absl::InternalError("not answered");
-  node_.broker.resources().RemoveTags({{"", kArn, true}, {"team"}},
-                                      TestNode::kTimeout,
-                                      [&](absl::Status got) { removed = got; });
-  node_.Settle();
-  ASSERT_OK(removed);
+  ASSERT_OK(node_.Run(node_.broker.resources().RemoveTags(
+      {{"", kArn, true}, {"team"}}, node_.Context())));
   EXPECT_EQ(*ListTags(kArn), (Tags{{"env", "prod"}}));
   EXPECT_TRUE(ListTags(kStreamArn)->empty());
 
@@ -233,20 +212,16 @@ TEST_F(ConsumerOperationsTest, AConsumersTagsAreNamedByItsArn) {
 
 TEST_F(ConsumerOperationsTest, AStreamWithConsumersIsNotDeletedByTheWay) {
   ASSERT_OK(Register("c"));
-  absl::Status status;
   const auto remove = [&](bool enforced) {
-    node_.broker.streams().DeleteStream(
-        {{"s"}, enforced}, TestNode::kTimeout,
-        [&](absl::Status got) { status = got; });
-    node_.Settle();
+    return node_.Run(node_.broker.streams().DeleteStream({{"s"}, enforced},
+                                                         node_.Context()));
   };
-  remove(false);
+  const absl::Status status = remove(false);
   EXPECT_EQ(ReasonOf(status), ErrorReason::kResourceInUse);
   EXPECT_EQ(status.message(),
             "Stream s under account 000000000000 has registered consumers. "
             "Deregister them, or delete it with EnforceConsumerDeletion.");
-  remove(true);
-  EXPECT_OK(status);
+  EXPECT_OK(remove(true));
   EXPECT_EQ(ReasonOf(Describe({{}, "", kArn}).status()),
             ErrorReason::kResourceNotFound);
 }

@@ -13,14 +13,15 @@ class HeartbeatsTest : public ::testing::Test {
  protected:
   HeartbeatsTest() {
     node_.CreateActive("s", 1);
-    TestNode::Answer<JoinedGroup> answer;
-    node_.broker.consumer_groups().Join({{"s"}, "g", "w"}, TestNode::kTimeout,
-                                        answer.Callback());
-    worker_ = node_.Take(answer)->worker;
+    worker_ = node_
+                  .Run(node_.broker.consumer_groups().Join({{"s"}, "g", "w"},
+                                                           node_.Context()))
+                  ->worker;
   }
   void Send(WorkerNumber worker) {
-    node_.broker.consumer_groups().Heartbeat(
-        {{worker_.group, worker}, "other"}, TestNode::kTimeout,
+    Start(
+        node_.broker.consumer_groups().Heartbeat(
+            {{worker_.group, worker}, "other"}, node_.Context()),
         [this](const absl::StatusOr<WorkerLeases>& leases) {
           answers_.push_back(leases.ok() ? "known"
                                          : std::string(ErrorReasonName(

@@ -48,10 +48,8 @@ class DictionaryRemovalTest : public EncryptedStreamTest {
     return !RowOfKey(1).dictionary().empty();
   }
   void TrimBefore(absl::Time time) {
-    TestNode::Answer<absl::Time> trimmed;
-    node_.broker.retention().Trim({{"s", ""}, time}, TestNode::kTimeout,
-                                  trimmed.Callback());
-    ASSERT_OK(node_.Take(trimmed));
+    ASSERT_OK(node_.Run(
+        node_.broker.retention().Trim({{"s", ""}, time}, node_.Context())));
   }
   absl::Time Now() { return node_.broker.clock()->WallNow(); }
 

@@ -30,12 +30,8 @@ TEST(StreamLifecycleTest, ADeletedStreamDropsItsShardsAndIsGone) {
   TestNode node;
   const StreamPtr stream = node.CreateActive("s", 3);
   node.Advance(absl::Seconds(1));
-  absl::Status deleted = absl::InternalError("not answered");
-  node.broker.streams().DeleteStream(
-      {{"s"}}, TestNode::kTimeout,
-      [&](absl::Status status) { deleted = status; });
-  node.Settle();
-  ASSERT_OK(deleted);
+  ASSERT_OK(
+      node.Run(node.broker.streams().DeleteStream({{"s"}}, node.Context())));
   EXPECT_EQ(Find(node, "s"), nullptr);
   for (size_t i = 0; i < 3; ++i) EXPECT_FALSE(ShardExists(node, *stream, i));
 }
@@ -43,10 +39,8 @@ TEST(StreamLifecycleTest, ADeletedStreamDropsItsShardsAndIsGone) {
 TEST(StreamLifecycleTest, AStreamDeletedAtOnceIsGoneInTheNextSecond) {
   TestNode node;
   node.CreateActive("s", 1);
-  node.broker.streams().DeleteStream(
-      {{"s"}}, TestNode::kTimeout,
-      [](absl::Status status) { EXPECT_OK(status); });
-  node.Settle();
+  EXPECT_OK(
+      node.Run(node.broker.streams().DeleteStream({{"s"}}, node.Context())));
   ASSERT_NE(Find(node, "s"), nullptr);
   EXPECT_EQ(Find(node, "s")->status, StreamStatus::kDeleting);
   node.clock.Advance(absl::Seconds(1));
@@ -171,10 +165,8 @@ TEST(StreamLifecycleTest, AStreamDeletedDuringAReshardLeavesNoShard) {
   ASSERT_OK(node.Split("s", "0", "1000"));
   const StreamPtr stream = Find(node, "s");
   ASSERT_EQ(stream->reshards.size(), 1u);
-  node.broker.streams().DeleteStream(
-      {{"s"}}, TestNode::kTimeout,
-      [](absl::Status status) { EXPECT_OK(status); });
-  node.Settle();
+  EXPECT_OK(
+      node.Run(node.broker.streams().DeleteStream({{"s"}}, node.Context())));
   node.clock.Advance(absl::Seconds(5));
   node.replicas.leader = NodeId(1);
   node.lifecycle.RunOnce();

@@ -48,18 +48,12 @@ class ConsumerSubscriptionTest : public ::testing::Test {
   }
 
   void Register(const std::string& name) {
-    TestNode::Answer<FoundConsumer> answer;
-    node_.broker.consumers().Register({{"s"}, name}, TestNode::kTimeout,
-                                      answer.Callback());
-    ASSERT_OK(node_.Take(answer));
+    ASSERT_OK(node_.Run(
+        node_.broker.consumers().Register({{"s"}, name}, node_.Context())));
   }
   absl::Status Deregister() {
-    absl::Status status = absl::InternalError("not answered");
-    node_.broker.consumers().Deregister(
-        {{"s"}, "c"}, TestNode::kTimeout,
-        [&](absl::Status got) { status = got; });
-    node_.Settle();
-    return status;
+    return node_.Run(
+        node_.broker.consumers().Deregister({{"s"}, "c"}, node_.Context()));
   }
   Subscriber& Subscribe(const std::string& shard = "0",
                         const std::string& arn = kArnOfC,
@@ -69,7 +63,7 @@ class ConsumerSubscriptionTest : public ::testing::Test {
     subscribers_.push_back(std::make_unique<Subscriber>());
     Subscriber& subscriber = *subscribers_.back();
     auto subscription = node_.broker.subscriptions().Subscribe(
-        {{}, shard, position, arn}, TestNode::kTimeout, &subscriber.sink);
+        {{}, shard, position, arn}, &subscriber.sink, node_.Context());
     EXPECT_OK(subscription);
     subscriber.subscription = *subscription;
     node_.Settle();
@@ -100,9 +94,7 @@ TEST_F(ConsumerSubscriptionTest, RecordsArePushedToAConsumer) {
   PutRecordRequest request;
   request.stream.name = "s";
   request.record = {"a", "k", "0"};
-  TestNode::Answer<PutResult> answer;
-  node_.broker.puts().PutRecord(request, TestNode::kTimeout, answer.Callback());
-  ASSERT_OK(node_.Take(answer));
+  ASSERT_OK(node_.Run(node_.broker.puts().PutRecord(request, node_.Context())));
   ASSERT_EQ(subscriber.sink.events.size(), 2u);
   EXPECT_THAT(DataOf(subscriber.sink.events[1]), ElementsAre("a"));
 }
@@ -110,14 +102,12 @@ TEST_F(ConsumerSubscriptionTest, RecordsArePushedToAConsumer) {
 TEST_F(ConsumerSubscriptionTest, EveryStartingPositionIsTaken) {
   PutRecordRequest request;
   request.stream.name = "s";
-  TestNode::Answer<PutResult> answers[3];
   std::vector<std::string> numbers;
-  for (TestNode::Answer<PutResult>& answer : answers) {
+  for (int i = 0; i < 3; ++i) {
     const std::string data = absl::StrCat(numbers.size());
     request.record = {data, "k", "0"};
-    node_.broker.puts().PutRecord(request, TestNode::kTimeout,
-                                  answer.Callback());
-    const auto put = node_.Take(answer);
+    const auto put =
+        node_.Run(node_.broker.puts().PutRecord(request, node_.Context()));
     ASSERT_OK(put);
     numbers.push_back(put->sequence_number.ToString());
     node_.Advance(absl::Seconds(5));
@@ -200,8 +190,8 @@ TEST_F(ConsumerSubscriptionTest, SubscriptionsByStreamAreAsManyAsAnybodyLikes) {
   std::vector<std::shared_ptr<Subscription>> all;
   for (Sink& sink : sinks) {
     auto subscription = node_.broker.subscriptions().Subscribe(
-        {{"s"}, "0", {ShardIteratorType::kTrimHorizon, "", {}}},
-        TestNode::kTimeout, &sink);
+        {{"s"}, "0", {ShardIteratorType::kTrimHorizon, "", {}}}, &sink,
+        node_.Context());
     ASSERT_OK(subscription);
     all.push_back(*subscription);
     node_.Settle();
@@ -228,9 +218,8 @@ TEST_F(ConsumerSubscriptionTest, DeregisteringEndsItsSubscriptions) {
 TEST_F(ConsumerSubscriptionTest, DeletingTheStreamEndsThem) {
   Subscriber& subscriber = Subscribe();
   Written(subscriber);
-  node_.broker.streams().DeleteStream({{"s"}, true}, TestNode::kTimeout,
-                                      [](absl::Status) {});
-  node_.Settle();
+  ASSERT_OK(node_.Run(
+      node_.broker.streams().DeleteStream({{"s"}, true}, node_.Context())));
   EXPECT_EQ(subscriber.reason(), ErrorReason::kResourceNotFound);
 }
 
@@ -339,18 +328,16 @@ TEST_F(ConsumerSubscriptionTest, StuckConsumersHoldOneEventEach) {
   ASSERT_OK(node.Put("s", "k", "before"));
   std::vector<std::unique_ptr<Subscriber>> stuck;
   for (int i = 0; i < kStuck; ++i) {
-    TestNode::Answer<FoundConsumer> answer;
     const std::string name = absl::StrCat("c", i);
-    node.broker.consumers().Register({{"s"}, name}, TestNode::kTimeout,
-                                     answer.Callback());
-    const auto made = node.Take(answer);
+    const auto made = node.Run(
+        node.broker.consumers().Register({{"s"}, name}, node.Context()));
     ASSERT_OK(made);
     const std::string arn =
         ConsumerArn(node.broker.account(), "s", name, made->created_s);
     stuck.push_back(std::make_unique<Subscriber>());
     auto subscription = node.broker.subscriptions().Subscribe(
         {{}, "0", {ShardIteratorType::kLatest, "", {}}, arn},
-        TestNode::kTimeout, &stuck.back()->sink);
+        &stuck.back()->sink, node.Context());
     ASSERT_OK(subscription);
     stuck.back()->subscription = *subscription;
     node.Settle();

@@ -24,8 +24,8 @@ class SubscriptionTest : public ::testing::Test {
 
   void Subscribe(ShardIteratorType type, const std::string& number = "") {
     auto subscription = node_.broker.subscriptions().Subscribe(
-        {{"s", ""}, "0", {type, number, std::nullopt}}, TestNode::kTimeout,
-        &sink_);
+        {{"s", ""}, "0", {type, number, std::nullopt}}, &sink_,
+        node_.Context());
     ASSERT_OK(subscription);
     subscription_ = *subscription;
     node_.Settle();
@@ -76,7 +76,7 @@ TEST_F(SubscriptionTest, ADryRunEndsBeforeTheFirstEvent) {
        {ShardIteratorType::kLatest, "", std::nullopt},
        "",
        true},
-      TestNode::kTimeout, &sink_);
+      &sink_, node_.Context());
   ASSERT_OK(subscription);
   node_.Settle();
   EXPECT_TRUE(sink_.events.empty());
@@ -232,10 +232,10 @@ TEST_F(SubscriptionTest, ADeletedStreamEndsItWithNotFound) {
   // Only the catalog can say that a missing log was deleted.
   Command(DropShards(stream_->id.value(), {0}));
   ASSERT_FALSE(sink_.finished.has_value());
-  node_.broker.streams().DeleteStream(
-      {{"s", ""}}, TestNode::kTimeout,
-      [](const absl::Status& done) { EXPECT_OK(done); });
+  const auto deleted = node_.Begin(
+      node_.broker.streams().DeleteStream({{"s", ""}}, node_.Context()));
   node_.Advance(absl::Seconds(1));
+  EXPECT_OK(node_.Take(deleted));
   ASSERT_TRUE(sink_.finished.has_value());
   EXPECT_EQ(ReasonOf(*sink_.finished), ErrorReason::kResourceNotFound);
 }
@@ -253,8 +253,8 @@ TEST_F(SubscriptionTest, ACancelledOneLetsGoOfEverythingAtOnce) {
 
 TEST_F(SubscriptionTest, AnUnknownShardEndsItWithTheReason) {
   auto subscription = node_.broker.subscriptions().Subscribe(
-      {{"s", ""}, "9", {ShardIteratorType::kLatest, "", std::nullopt}},
-      TestNode::kTimeout, &sink_);
+      {{"s", ""}, "9", {ShardIteratorType::kLatest, "", std::nullopt}}, &sink_,
+      node_.Context());
   ASSERT_OK(subscription);
   node_.Settle();
   ASSERT_TRUE(sink_.finished.has_value());
@@ -265,8 +265,7 @@ TEST_F(SubscriptionTest, ErrorsNameTheMembersOfThisOperation) {
   const auto refusal = [&](ShardIteratorType type, const std::string& number) {
     Sink sink;
     auto subscription = node_.broker.subscriptions().Subscribe(
-        {{"s", ""}, "0", {type, number, std::nullopt}}, TestNode::kTimeout,
-        &sink);
+        {{"s", ""}, "0", {type, number, std::nullopt}}, &sink, node_.Context());
     EXPECT_OK(subscription);
     node_.Settle();
     return sink.finished.value_or(absl::OkStatus());
@@ -347,7 +346,7 @@ TEST_F(SubscriptionTest, StoppingTheNodeSendsSubscribersElsewhere) {
       node_.broker.subscriptions()
           .Subscribe(
               {{"s", ""}, "0", {ShardIteratorType::kLatest, "", std::nullopt}},
-              TestNode::kTimeout, &other)
+              &other, node_.Context())
           .ok());
 }
 
