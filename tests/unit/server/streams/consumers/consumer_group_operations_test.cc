@@ -136,9 +136,9 @@ TEST_F(ConsumerGroupOperationsTest, OneThatDrainsIsGivenNothing) {
   const uint64_t counter = node_.Take(answer)->leases.at(0).lease->counter;
   // It has what it has until it releases it, or another one comes.
   node_.Advance(absl::Seconds(2));
-  ASSERT_OK(
-      node_.Run(groups().Release(a, {{kShard0, counter, {}}}, node_.Context()))
-          ->at(0));
+  const auto released =
+      node_.Run(groups().Release(a, {{kShard0, counter, {}}}, node_.Context()));
+  ASSERT_OK(released->at(0));
   node_.Advance(absl::Seconds(2));
   EXPECT_EQ(Describe()->rows[0].found.lease->owner, 0u);
   const WorkerHandle b = Start("b");
@@ -183,22 +183,18 @@ TEST_F(ConsumerGroupOperationsTest, WhatIsNoCheckpointIsRefusedAsAWhole) {
   EXPECT_EQ(ReasonOf(behind), ErrorReason::kInvalidArgument);
   EXPECT_THAT(std::string(behind.message()),
               HasSubstr("is before the current checkpoint"));
-  EXPECT_EQ(
-      ReasonOf(
-          node_.Run(groups().Checkpoint(worker, {}, node_.Context())).status()),
-      ErrorReason::kValidation);
+  const auto none = node_.Run(groups().Checkpoint(worker, {}, node_.Context()));
+  EXPECT_EQ(ReasonOf(none.status()), ErrorReason::kValidation);
   const std::string big(kPendingStateBytesMax + 1, 'x');
   ShardCheckpoint pending;
   pending.lease = {kShard0, counter, {}};
   pending.position.sequence_number = second;
   pending.pending = true;
   pending.pending_state = big;
-  EXPECT_THAT(
-      std::string(
-          node_.Run(groups().Checkpoint(worker, {pending}, node_.Context()))
-              .status()
-              .message()),
-      HasSubstr("65537 bytes; the limit is 65536"));
+  const auto answer =
+      node_.Run(groups().Checkpoint(worker, {pending}, node_.Context()));
+  EXPECT_THAT(std::string(answer.status().message()),
+              HasSubstr("65537 bytes; the limit is 65536"));
 }
 
 TEST_F(ConsumerGroupOperationsTest, ADescriptionTellsHowFarBehindShardsAre) {
@@ -265,10 +261,9 @@ TEST_F(ConsumerGroupOperationsTest, ALeaseIsHandedOffToTheOneThatIsNamed) {
   const auto leases = Heartbeat(a);
   const Lease& lease = *leases->leases.at(0).lease;
   EXPECT_NE(lease.next_owner, 0u);
-  EXPECT_OK(node_
-                .Run(groups().Release(a, {{kShard0, lease.counter, {}}},
-                                      node_.Context()))
-                ->at(0));
+  const auto released = node_.Run(
+      groups().Release(a, {{kShard0, lease.counter, {}}}, node_.Context()));
+  EXPECT_OK(released->at(0));
   EXPECT_THAT(Heartbeat(a)->leases, IsEmpty());
 }
 

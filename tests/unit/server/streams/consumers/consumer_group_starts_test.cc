@@ -121,10 +121,9 @@ class ConsumerGroupStartsTest : public ::testing::Test {
     const std::string number = last.ToString();
     const ShardCheckpoint checkpoint{{id, lease.lease.value().counter},
                                      {false, number, 0}};
-    EXPECT_OK(
-        node_.Run(groups().Checkpoint(worker, {checkpoint}, node_.Context()))
-            .value()
-            .at(0));
+    const auto results =
+        node_.Run(groups().Checkpoint(worker, {checkpoint}, node_.Context()));
+    EXPECT_OK(results.value().at(0));
   }
 
   LeaseAssigner assigner_;

@@ -13,10 +13,9 @@ class HeartbeatsTest : public ::testing::Test {
  protected:
   HeartbeatsTest() {
     node_.CreateActive("s", 1);
-    worker_ = node_
-                  .Run(node_.broker.consumer_groups().Join({{"s"}, "g", "w"},
-                                                           node_.Context()))
-                  ->worker;
+    const auto joined = node_.Run(node_.broker.consumer_groups().Join(
+        {{"s"}, "g", "w"}, node_.Context()));
+    worker_ = joined->worker;
   }
   void Send(WorkerNumber worker) {
     Start(
