@@ -55,34 +55,40 @@ std::string ReasonIn(const grpc::Status& status) {
   return "";
 }
 
-// A call on its way; frees itself when it is answered.
-struct PendingCall {
-  const google::protobuf::Descriptor* answer = nullptr;
-  JsonCalls::Done done;
-  grpc::ClientContext context;
-  grpc::ByteBuffer request;
-  grpc::ByteBuffer response;
-
-  void End(const grpc::Status& status) {
-    if (!status.ok()) {
-      return done(
-          {absl::Status(static_cast<absl::StatusCode>(status.error_code()),
-                        status.error_message()),
-           ReasonIn(status), ""});
-    }
-    const MessagePtr message = MessageOf(answer);
-    google::protobuf::util::JsonPrintOptions options;
-    PrintDefaultValues(options);
-    options.preserve_proto_field_names = true;
-    std::string json;
-    if (ParseMessage(response, message.get()).ok() &&
-        google::protobuf::util::MessageToJsonString(*message, &json, options)
-            .ok()) {
-      return done({absl::OkStatus(), "", std::move(json)});
-    }
-    done({absl::InternalError("cannot encode the response as JSON"), "", ""});
+JsonCalls::Answer JsonAnswerOf(const google::protobuf::Descriptor* type,
+                               const grpc::Status& status,
+                               const grpc::ByteBuffer& response) {
+  if (!status.ok()) {
+    return {absl::Status(static_cast<absl::StatusCode>(status.error_code()),
+                         status.error_message()),
+            ReasonIn(status), ""};
   }
-};
+  const MessagePtr message = MessageOf(type);
+  google::protobuf::util::JsonPrintOptions options;
+  PrintDefaultValues(options);
+  options.preserve_proto_field_names = true;
+  std::string json;
+  if (ParseMessage(response, message.get()).ok() &&
+      google::protobuf::util::MessageToJsonString(*message, &json, options)
+          .ok()) {
+    return {absl::OkStatus(), "", std::move(json)};
+  }
+  return {absl::InternalError("cannot encode the response as JSON"), "", ""};
+}
+
+void AddCallerMetadata(const JsonCalls::Caller& caller,
+                       grpc::ClientContext* context) {
+  context->AddMetadata(kRequestIdKey, std::string(caller.id.text()));
+  context->AddMetadata(caller.secure ? kSecureCallerKey : kPlainCallerKey,
+                       caller.address);
+  if (!caller.key.has_value()) return;
+  // No key has an escape in its ID, so such a call is rejected and audited
+  // like any other with an unknown key.
+  const std::string token =
+      MakeKeyToken({ToPrintableAscii(caller.key->id), caller.key->secret},
+                   caller.now, kCallTokenLife);
+  context->AddMetadata("authorization", absl::StrCat("Bearer ", token));
+}
 
 }  // namespace
 
@@ -104,39 +110,36 @@ bool JsonCalls::Has(absl::string_view method) {
          !found->server_streaming();
 }
 
-void JsonCalls::Call(absl::string_view method, const std::string& request,
-                     const Caller& caller, Done done) {
+Task<JsonCalls::Answer> JsonCalls::Call(absl::string_view method,
+                                        absl::string_view request,
+                                        Caller caller) {
   const MethodDescriptor* const found = FindMethod(method);
   const MessagePtr message = MessageOf(found->input_type());
   const auto parsed = google::protobuf::util::JsonStringToMessage(
-      request.empty() ? "{}" : request, message.get());
+      std::string(request.empty() ? "{}" : request), message.get());
   if (!parsed.ok()) {
-    return done({absl::InvalidArgumentError(std::string(parsed.message())),
-                 "ValidationException", ""});
+    Answer invalid{absl::InvalidArgumentError(std::string(parsed.message())),
+                   "ValidationException", ""};
+    co_return invalid;
   }
-  auto* const call = new PendingCall();
-  call->answer = found->output_type();
-  call->done = std::move(done);
-  call->request = SerializeMessage(*message);
-  call->context.set_deadline(absl::ToChronoTime(absl::Now() + kCallTimeout));
-  call->context.AddMetadata(kRequestIdKey, std::string(caller.id.text()));
-  call->context.AddMetadata(caller.secure ? kSecureCallerKey : kPlainCallerKey,
-                            caller.address);
-  if (caller.key.has_value()) {
-    // No key has an escape in its ID, so such a call is rejected and audited
-    // like any other with an unknown key.
-    const std::string token =
-        MakeKeyToken({ToPrintableAscii(caller.key->id), caller.key->secret},
-                     caller.now, kCallTokenLife);
-    call->context.AddMetadata("authorization", absl::StrCat("Bearer ", token));
-  }
-  CountCalls(+1);
-  stub_.UnaryCall(&call->context, absl::StrCat("/", method), {}, &call->request,
-                  &call->response, [this, call](const grpc::Status& status) {
-                    call->End(status);
-                    delete call;
-                    CountCalls(-1);
-                  });
+  grpc::ClientContext context;
+  context.set_deadline(absl::ToChronoTime(absl::Now() + kCallTimeout));
+  AddCallerMetadata(caller, &context);
+  const grpc::ByteBuffer bytes = SerializeMessage(*message);
+  grpc::ByteBuffer response;
+  const auto begin = [&](Resume<grpc::Status> resume) {
+    CountCalls(+1);
+    // gRPC needs a callback that can be copied.
+    auto shared = std::make_shared<Resume<grpc::Status>>(std::move(resume));
+    stub_.UnaryCall(&context, absl::StrCat("/", method), {}, &bytes, &response,
+                    [this, shared](grpc::Status status) {
+                      // This ends the coroutine, which frees the call.
+                      (*shared)(std::move(status));
+                      CountCalls(-1);
+                    });
+  };
+  const grpc::Status status = co_await Suspend<grpc::Status>(begin);
+  co_return JsonAnswerOf(found->output_type(), status, response);
 }
 
 }  // namespace trireme

@@ -14,13 +14,13 @@
 #include <utility>
 
 #include "absl/base/thread_annotations.h"
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "server/access/access_keys.h"
 #include "server/base/api/request_id.h"
+#include "server/base/api/task.h"
 
 namespace trireme {
 
@@ -31,7 +31,6 @@ class JsonCalls {
     std::string error;  // The reason, as clients are told it; empty: none.
     std::string json;   // When the status is OK.
   };
-  using Done = absl::AnyInvocable<void(Answer)>;
   // Whose call it is; the server decides what he may do.
   struct Caller {
     std::optional<AccessKey> key;
@@ -51,8 +50,8 @@ class JsonCalls {
   static bool Has(absl::string_view method);
   // Of a method that there is. InvalidArgument when `request` is none of its
   // messages.
-  void Call(absl::string_view method, const std::string& request,
-            const Caller& caller, Done done);
+  Task<Answer> Call(absl::string_view method, absl::string_view request,
+                    Caller caller);
 
  private:
   void CountCalls(int change);

@@ -70,43 +70,40 @@ bool JsonGateway::Takes(const HttpRequest& request) {
   return absl::StartsWith(request.target, kPrefix);
 }
 
-void JsonGateway::Serve(const std::shared_ptr<HttpExchange>& exchange) {
+Task<> JsonGateway::Serve(std::shared_ptr<HttpExchange> exchange) {
   const HttpRequest& request = exchange->request();
   const RequestId id = RequestId::OfCaller(request.Header(kRequestIdKey));
   const absl::string_view method =
       absl::StripPrefix(PathOf(request.target), kPrefix);
   if (!JsonCalls::Has(method)) {
-    return RefuseJson(
+    co_return RefuseJson(
         *exchange, id, 404, "UnknownOperationException",
         absl::StrCat("unknown method '", method,
                      "'; the JSON API has only unary methods, such as "
                      "/api/trireme.v1.Streams/ListStreams"));
   }
   if (request.method != "POST") {
-    return RefuseJson(
+    co_return RefuseJson(
         *exchange, id, 405, "ValidationException",
         "use POST, with the request as a JSON object in the body");
   }
   const std::optional<AccessKey> key = BasicCredentialsOf(request);
   if (!key.has_value() && !OnlyLooks(method)) {
-    return RefuseJson(
+    co_return RefuseJson(
         *exchange, id, 401, "UnrecognizedClientException",
         "this method needs an access key, because unauthenticated requests are "
         "read-only; send ID:SECRET with HTTP Basic authentication");
   }
-  calls_->Call(method, request.body,
-               {key, request.address, request.secure, id, access_->Now()},
-               [exchange, id](JsonCalls::Answer answer) {
-                 if (answer.status.ok()) {
-                   return RespondJson(*exchange, id, 200,
-                                      std::move(answer.json));
-                 }
-                 RefuseJson(*exchange, id, HttpStatusOf(answer.status),
-                            answer.error.empty()
-                                ? absl::StatusCodeToString(answer.status.code())
-                                : answer.error,
-                            std::string(answer.status.message()));
-               });
+  const JsonCalls::Caller caller{key, request.address, request.secure, id,
+                                 access_->Now()};
+  JsonCalls::Answer answer =
+      co_await calls_->Call(method, request.body, caller);
+  if (answer.status.ok())
+    co_return RespondJson(*exchange, id, 200, std::move(answer.json));
+  if (answer.error.empty())
+    answer.error = absl::StatusCodeToString(answer.status.code());
+  RefuseJson(*exchange, id, HttpStatusOf(answer.status), answer.error,
+             std::string(answer.status.message()));
 }
 
 }  // namespace trireme

@@ -9,6 +9,7 @@
 
 #include "proto/common/http/http_exchange.h"
 #include "server/access/access.h"
+#include "server/base/api/task.h"
 #include "server/grpc/json_calls.h"
 
 namespace trireme {
@@ -20,7 +21,7 @@ class JsonGateway {
       : access_(access), calls_(calls) {}
 
   static bool Takes(const HttpRequest& request);
-  void Serve(const std::shared_ptr<HttpExchange>& exchange);
+  Task<> Serve(std::shared_ptr<HttpExchange> exchange);
 
  private:
   // Set at construction.

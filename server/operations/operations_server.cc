@@ -78,7 +78,8 @@ void OperationsServer::Serve(std::shared_ptr<HttpExchange> exchange) {
     return RespondWith(*exchange, absl::IsUnavailable(allowed) ? 503 : 403,
                        kText, absl::StrCat(allowed.message(), "\n"));
   }
-  if (JsonGateway::Takes(request)) return gateway_.Serve(exchange);
+  if (JsonGateway::Takes(request))
+    return trireme::Start(gateway_.Serve(exchange));
   if (request.method != "GET" && request.method != "HEAD") {
     return RespondWith(*exchange, 405, kText,
                        "method not allowed; use GET or HEAD\n");

@@ -3,6 +3,7 @@
 #include <google/protobuf/descriptor.h>
 #include <grpcpp/impl/codegen/server_callback_handlers.h>
 
+#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -44,15 +45,18 @@ void ApiService::AddExchange(
 
 void ApiService::ServeLike(const char* method,
                            const UntypedUnaryCall* prototype) {
-  AddUnary(method,
-           [this, owned = std::shared_ptr<const UntypedUnaryCall>(prototype),
-            &operation = OperationOf(name_, method),
-            metrics = served_.calls().Of(method)](
-               CallbackServerContext* context, const ByteBuffer* request,
-               ByteBuffer* response) {
-             return owned->Start(served_, *context, operation, metrics,
-                                 *request, response);
-           });
+  AddUnary(
+      method, [this, owned = std::shared_ptr<const UntypedUnaryCall>(prototype),
+               &operation = OperationOf(name_, method),
+               metrics = served_.calls().Of(method)](
+                  CallbackServerContext* context, const ByteBuffer* request,
+                  ByteBuffer* response) {
+        // The context makes a new reactor each time it is asked.
+        grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
+        Start(owned->Serve(served_, *context, operation, metrics, *request,
+                           response, reactor));
+        return reactor;
+      });
 }
 
 void ApiService::Add(const char* method, RpcMethod::RpcType type,

@@ -17,17 +17,13 @@
 
 #include <functional>
 #include <list>
-#include <memory>
 #include <string>
 
-#include "absl/time/time.h"
+#include "server/base/api/task.h"
 #include "server/broker/served_broker.h"
 #include "server/grpc/calls/unary_call.h"
 
 namespace trireme {
-
-template <typename Request, typename Response>
-using UnaryCallPtr = std::unique_ptr<UnaryCall<Request, Response>>;
 
 using StreamReactor = grpc::ServerWriteReactor<grpc::ByteBuffer>;
 using ExchangeReactor =
@@ -39,12 +35,18 @@ class ApiService : public grpc::Service {
   ApiService(const char* name, const ServedBroker* served)
       : name_(name), served_(*served) {}
 
-  // `run` gets each valid and authorized call of `method`, and the time that
-  // the call has left. It may end the call on any thread.
-  template <typename Request, typename Response>
+  // `handler` gets each valid and authorized call of `method`:
+  //
+  //   Task<absl::StatusOr<Response>> OnMethod(Broker&, const Request&,
+  //                                           RequestContext);
+  //
+  // It returns a Task<absl::Status> if the response is empty. To learn whether
+  // the client has left, it takes a `const grpc::ServerContextBase&` after the
+  // request. The request and the context's caller outlive the task.
+  template <typename Result, typename Request, typename... Contexts>
   void Serve(const char* method,
-             void (*run)(UnaryCallPtr<Request, Response>, absl::Duration)) {
-    ServeLike(method, new UnaryCall<Request, Response>(run));
+             Task<Result> (*handler)(Broker&, const Request&, Contexts...)) {
+    ServeLike(method, new UnaryCall<Request, decltype(handler)>(handler));
   }
 
   // For a method that responds with a stream. `Call` is a reactor that deletes

@@ -1,6 +1,9 @@
 #include "server/grpc/calls/unary_call.h"
 
+#include <memory>
 #include <utility>
+
+#include "server/base/api/router.h"
 
 namespace trireme {
 
@@ -18,71 +21,51 @@ absl::StatusOr<BegunCall> ParseCall(const ServedBroker& served,
   return BegunCall{broker, std::move(access)};
 }
 
-grpc::ServerUnaryReactor* UntypedUnaryCall::Start(
-    const ServedBroker& served, grpc::CallbackServerContext& context,
-    const ApiOperation& operation, OperationMetrics* metrics,
-    const grpc::ByteBuffer& request, grpc::ByteBuffer* response) const {
-  // The context makes a new reactor each time it is asked.
-  grpc::ServerUnaryReactor* const reactor = context.DefaultReactor();
-  Pointer call(New());
-  call->id_ = AnswerWithId(context);
-  call->timer_ = CallTimer(metrics);
-  call->context_ = &context;
-  call->reactor_ = reactor;
-  call->response_ = response;
-  const absl::StatusOr<BegunCall> begun = ParseCall(
-      served, context, call->id_, operation, request, call->mutable_request());
-  if (!begun.ok()) {
-    call->Finish(begun.status());
-    return reactor;
-  }
-  call->broker_ = begun->broker;
-  call->caller_ = begun->access.caller();
-  Authorize(std::move(call), begun->access);
-  return reactor;
-}
-
-void UntypedUnaryCall::Authorize(Pointer call, const CallAccess& access) {
-  Broker& broker = call->broker();
-  if (const std::optional<SchemaTarget> schema = call->TargetSchema()) {
-    const absl::Duration timeout = TimeLeft(*call->context_);
-    return CheckSchemaAccess(
-        broker, access.caller(), access.operation(), *schema, timeout,
-        [call = std::move(call)](const absl::Status& allowed) mutable {
-          RunIfAllowed(std::move(call), allowed);
-        });
-  }
-  const auto target = [typed = call.get()](ActsOn acts_on) {
-    return typed->Target(acts_on);
+Task<> UntypedUnaryCall::Serve(const ServedBroker& served,
+                               grpc::CallbackServerContext& grpc_context,
+                               const ApiOperation& operation,
+                               OperationMetrics* metrics,
+                               const grpc::ByteBuffer& request,
+                               grpc::ByteBuffer* response,
+                               grpc::ServerUnaryReactor* reactor) const {
+  const std::unique_ptr<UntypedUnaryCall> call(New());
+  const RequestId id = AnswerWithId(grpc_context);
+  const CallTimer timer(metrics);
+  // The objects that belong to gRPC must not be touched after this.
+  const auto finish = [&](const absl::Status& status) {
+    timer.End(ErrorNameOf(status), id.text());
+    reactor->Finish(ToGrpcStatus(status, id));
   };
-  if (const auto allowed = access.TryCheckTarget(target))
-    return RunIfAllowed(std::move(call), *allowed);
-  const absl::Duration timeout = TimeLeft(*call->context_);
-  broker.router().Refresh(timeout, [call = std::move(call), access,
-                                    target](absl::Status status) mutable {
-    if (status.ok()) status = access.CheckTarget(target);
-    RunIfAllowed(std::move(call), status);
-  });
+
+  const absl::StatusOr<BegunCall> begun = ParseCall(
+      served, grpc_context, id, operation, request, call->mutable_request());
+  if (!begun.ok()) co_return finish(begun.status());
+  Broker& broker = *begun->broker;
+  const CallAccess& access = begun->access;
+  const RequestContext context(broker.clock(), TimeLeft(grpc_context),
+                               &access.caller());
+
+  absl::Status status;
+  if (const std::optional<SchemaTarget> schema = call->TargetSchema()) {
+    status = co_await CheckSchemaAccess(broker, operation, *schema, context);
+  } else {
+    const auto target = [&](ActsOn acts_on) { return call->Target(acts_on); };
+    const auto local = [&] { return access.TryCheckTarget(target); };
+    const auto fresh = [&] { return access.CheckTarget(target); };
+    status = co_await broker.router().LocalOrFresh(local, fresh, context);
+  }
+  if (!status.ok()) co_return finish(status);
+
+  status = co_await call->Run(broker, grpc_context, response, context);
+  finish(status);
 }
 
-void UntypedUnaryCall::RunIfAllowed(Pointer call, const absl::Status& allowed) {
-  if (!allowed.ok()) return call->Finish(allowed);
-  const absl::Duration timeout = TimeLeft(*call->context_);
-  call.release()->Run(timeout);
-}
-
-void UntypedUnaryCall::Respond(const google::protobuf::Message& message) {
-  *response_ = SerializeMessage(message);
-  Finish(absl::OkStatus());
-}
-
-void UntypedUnaryCall::Fail(const absl::Status& error) {
-  Finish(error.ok() ? absl::InternalError("the call has no response") : error);
-}
-
-void UntypedUnaryCall::Finish(const absl::Status& status) {
-  timer_.End(ErrorNameOf(status), id_.text());
-  reactor_->Finish(ToGrpcStatus(status, id_));
+absl::Status UntypedUnaryCall::Serialize(const absl::Status& result,
+                                         grpc::ByteBuffer* response) {
+  // A message without fields has no bytes, whatever its type is.
+  const grpc::Slice empty;
+  if (result.ok()) *response = grpc::ByteBuffer(&empty, 1);
+  return result;
 }
 
 }  // namespace trireme

@@ -4,7 +4,7 @@
 // would be handed to another thread for that, which costs a quarter of a
 // PutRecord.
 //
-// Owned by the callback that answers it.
+// Owned by the coroutine that serves it.
 #ifndef TRIREME_SERVER_GRPC_CALLS_UNARY_CALL_H_
 #define TRIREME_SERVER_GRPC_CALLS_UNARY_CALL_H_
 
@@ -12,14 +12,14 @@
 #include <grpcpp/support/byte_buffer.h>
 #include <grpcpp/support/server_callback.h>
 
-#include <memory>
 #include <optional>
+#include <type_traits>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "server/access/caller.h"
-#include "server/base/api/router.h"
+#include "server/base/api/request_context.h"
+#include "server/base/api/task.h"
 #include "server/base/metrics/call_metrics.h"
 #include "server/broker/served_broker.h"
 #include "server/grpc/calls/call_access.h"
@@ -74,85 +74,46 @@ class UntypedUnaryCall {
  public:
   virtual ~UntypedUnaryCall() = default;
 
-  // Starts a new call of the same method as this one, which only serves as the
+  // Serves a new call of the same method as this one, which is only the
   // prototype. The call runs if it is valid and allowed, and ends otherwise.
-  grpc::ServerUnaryReactor* Start(const ServedBroker& served,
-                                  grpc::CallbackServerContext& context,
-                                  const ApiOperation& operation,
-                                  OperationMetrics* metrics,
-                                  const grpc::ByteBuffer& request,
-                                  grpc::ByteBuffer* response) const;
-
-  Broker& broker() const { return *broker_; }
-  const Caller& caller() const { return caller_; }
-  // The caller has left: nobody hears the answer.
-  bool IsCancelled() const { return context_->IsCancelled(); }
+  Task<> Serve(const ServedBroker& served,
+               grpc::CallbackServerContext& grpc_context,
+               const ApiOperation& operation, OperationMetrics* metrics,
+               const grpc::ByteBuffer& request, grpc::ByteBuffer* response,
+               grpc::ServerUnaryReactor* reactor) const;
 
  protected:
-  void Respond(const google::protobuf::Message& message);
-  void Fail(const absl::Status& error);
+  // Each serializes a handler's result, or returns its error.
+  static absl::Status Serialize(const absl::Status& result,
+                                grpc::ByteBuffer* response);
+  template <typename Response>
+  static absl::Status Serialize(const absl::StatusOr<Response>& result,
+                                grpc::ByteBuffer* response) {
+    if (result.ok()) *response = SerializeMessage(*result);
+    return result.status();
+  }
 
  private:
-  using Pointer = std::unique_ptr<UntypedUnaryCall>;
-
   virtual UntypedUnaryCall* New() const = 0;
   virtual google::protobuf::Message* mutable_request() = 0;
   virtual AccessTarget Target(ActsOn acts_on) const = 0;
   // None unless the request is a SchemaRequest.
   virtual std::optional<SchemaTarget> TargetSchema() const = 0;
-  // Gives the ownership of this call to the method's function.
-  virtual void Run(absl::Duration timeout) = 0;
-
-  static void Authorize(Pointer call, const CallAccess& access);
-  static void RunIfAllowed(Pointer call, const absl::Status& allowed);
-  void Finish(const absl::Status& status);
-
-  // Set by Start.
-  RequestId id_;
-  CallTimer timer_;
-  Broker* broker_ = nullptr;
-  Caller caller_;
-
-  // gRPC's; not to be touched after Finish.
-  const grpc::CallbackServerContext* context_ = nullptr;
-  grpc::ServerUnaryReactor* reactor_ = nullptr;
-  grpc::ByteBuffer* response_ = nullptr;
+  // Runs the method's handler, and sets `response` if that succeeds.
+  virtual Task<absl::Status> Run(Broker& broker,
+                                 const grpc::ServerContextBase& grpc_context,
+                                 grpc::ByteBuffer* response,
+                                 RequestContext context) const = 0;
 };
 
-template <typename Request, typename Response>
+// `Handler` is a function as ApiService::Serve describes it.
+template <typename Request, typename Handler>
 class UnaryCall final : public UntypedUnaryCall {
  public:
-  // Gets the call and the time that it has, and ends the call.
-  using Function = void (*)(std::unique_ptr<UnaryCall>, absl::Duration);
-
-  explicit UnaryCall(Function function) : function_(function) {}
-
-  const Request& request() const { return request_; }
-
-  // One of these ends the call.
-
-  // With the message as it is, or with an error.
-  void Reply(const Response& message) { Respond(message); }
-  void Reply(const absl::Status& error) { Fail(error); }
-  template <typename Message>
-  void Reply(const absl::StatusOr<Message>& message) {
-    message.ok() ? Reply(*message) : Reply(message.status());
-  }
-  // With what ToMessage makes of the result.
-  template <typename Result>
-  void Answer(const absl::StatusOr<Result>& result) {
-    if (!result.ok()) return Fail(result.status());
-    Response message;
-    ToMessage(*result, &message);
-    Respond(message);
-  }
-  // With an empty message.
-  void Acknowledge(const absl::Status& status) {
-    status.ok() ? Respond(Response()) : Fail(status);
-  }
+  explicit UnaryCall(Handler handler) : handler_(handler) {}
 
  private:
-  UntypedUnaryCall* New() const override { return new UnaryCall(function_); }
+  UntypedUnaryCall* New() const override { return new UnaryCall(handler_); }
   google::protobuf::Message* mutable_request() override { return &request_; }
   AccessTarget Target(ActsOn acts_on) const override {
     return AccessTargetOf(request_, acts_on);
@@ -161,11 +122,22 @@ class UnaryCall final : public UntypedUnaryCall {
     if constexpr (SchemaRequest<Request>) return SchemaTargetOf(request_);
     return std::nullopt;
   }
-  void Run(absl::Duration timeout) override {
-    function_(std::unique_ptr<UnaryCall>(this), timeout);
+  Task<absl::Status> Run(Broker& broker,
+                         const grpc::ServerContextBase& grpc_context,
+                         grpc::ByteBuffer* response,
+                         RequestContext context) const override {
+    if constexpr (std::is_invocable_v<Handler, Broker&, const Request&,
+                                      RequestContext>) {
+      const auto result = co_await handler_(broker, request_, context);
+      co_return Serialize(result, response);
+    } else {
+      const auto result =
+          co_await handler_(broker, request_, grpc_context, context);
+      co_return Serialize(result, response);
+    }
   }
 
-  const Function function_;
+  const Handler handler_;
   Request request_;
 };
 

@@ -45,195 +45,145 @@ void ToMessage(const PlacementStatus& placement,
   }
 }
 
-void OnGetClusterStatus(
-    UnaryCallPtr<v1::GetClusterStatusRequest, v1::GetClusterStatusResponse>
-        call,
-    absl::Duration /*timeout*/) {
-  Broker& broker = call->broker();
+Task<absl::StatusOr<v1::GetClusterStatusResponse>> OnGetClusterStatus(
+    Broker& broker, const v1::GetClusterStatusRequest& request,
+    RequestContext context) {
   v1::GetClusterStatusResponse status =
       StatusMessage(broker.DescribeCluster(), broker.clock()->WallNow());
-  broker.inspection().AddReaderProblems(call->caller(),
+  broker.inspection().AddReaderProblems(context.caller(),
                                         status.mutable_problems());
   v1::MasterKeyIds& keys = *status.mutable_master_keys();
   for (const std::string& id : broker.data_keys().master_keys().Ids())
     keys.add_ids(id);
-  if (!call->request().without_placement())
+  if (!request.without_placement())
     ToMessage(DescribePlacement(broker.catalog()), &status);
-  call->Reply(std::move(status));
+  co_return status;
 }
 
-void OnRecordBackup(
-    UnaryCallPtr<v1::RecordBackupRequest, v1::RecordBackupResponse> call,
-    absl::Duration timeout) {
-  const std::string name = call->request().run_name();
-  NodeOperations& nodes = call->broker().nodes();
-  nodes.RecordBackup(name, timeout,
-                     [call = std::move(call)](const absl::Status& recorded) {
-                       call->Acknowledge(recorded);
-                     });
+Task<absl::Status> OnRecordBackup(Broker& broker,
+                                  const v1::RecordBackupRequest& request,
+                                  RequestContext context) {
+  co_return co_await broker.nodes().RecordBackup(request.run_name(), context);
 }
 
-void OnRewrapDataKeys(
-    UnaryCallPtr<v1::RewrapDataKeysRequest, v1::RewrapDataKeysResponse> call,
-    absl::Duration timeout) {
-  DataKeyOperations& keys = call->broker().data_keys();
-  keys.Rewrap(timeout, [call = std::move(call), timeout, &keys](
-                           const absl::StatusOr<uint64_t>& data_keys) mutable {
-    if (!data_keys.ok()) return call->Reply(data_keys.status());
-    v1::RewrapDataKeysResponse response;
-    response.set_rewrapped_count(*data_keys);
-    response.set_master_key_id(keys.current_master_key());
-    AccessOperations& access = call->broker().access();
-    access.Rewrap(
-        timeout, [call = std::move(call), response,
-                  timeout](const absl::StatusOr<uint64_t>& secrets) mutable {
-          if (!secrets.ok()) return call->Reply(secrets.status());
-          const DeliveryStreamOperations& streams =
-              call->broker().delivery_streams();
-          streams.Rewrap(*secrets, timeout,
-                         [call = std::move(call), response](
-                             const absl::StatusOr<uint64_t>& all) mutable {
-                           if (!all.ok()) return call->Reply(all.status());
-                           response.set_rewrapped_secret_count(*all);
-                           call->Reply(std::move(response));
-                         });
-        });
-  });
+Task<absl::StatusOr<v1::RewrapDataKeysResponse>> OnRewrapDataKeys(
+    Broker& broker, const v1::RewrapDataKeysRequest& /*request*/,
+    RequestContext context) {
+  DataKeyOperations& keys = broker.data_keys();
+  CO_ASSIGN_OR_RETURN(const uint64_t data_keys, co_await keys.Rewrap(context));
+  v1::RewrapDataKeysResponse response;
+  response.set_rewrapped_count(data_keys);
+  response.set_master_key_id(keys.current_master_key());
+  CO_ASSIGN_OR_RETURN(const uint64_t secrets,
+                      co_await broker.access().Rewrap(context));
+  CO_ASSIGN_OR_RETURN(
+      const uint64_t all,
+      co_await broker.delivery_streams().Rewrap(secrets, context));
+  response.set_rewrapped_secret_count(all);
+  co_return response;
 }
 
-void OnReplaceNode(
-    UnaryCallPtr<v1::ReplaceNodeRequest, v1::ReplaceNodeResponse> call,
-    absl::Duration timeout) {
-  const v1::ReplaceNodeRequest& request = call->request();
+Task<absl::Status> OnReplaceNode(Broker& broker,
+                                 const v1::ReplaceNodeRequest& request,
+                                 RequestContext context) {
   const absl::StatusOr<Address> address =
       Address::Parse(request.peer_address());
   if (!address.ok()) {
-    return call->Reply(
-        MakeError(ErrorReason::kInvalidArgument, address.status().message()));
+    co_return MakeError(ErrorReason::kInvalidArgument,
+                        address.status().message());
   }
-  NodeOperations& nodes = call->broker().nodes();
-  nodes.Replace(NodeId(request.node_id()), request.peer_address(), timeout,
-                [call = std::move(call)](const absl::Status& replaced) {
-                  if (!replaced.ok()) return call->Reply(replaced);
-                  call->Reply(v1::ReplaceNodeResponse());
-                });
+  co_return co_await broker.nodes().Replace(NodeId(request.node_id()),
+                                            request.peer_address(), context);
 }
 
-void OnDrainNode(UnaryCallPtr<v1::DrainNodeRequest, v1::DrainNodeResponse> call,
-                 absl::Duration timeout) {
-  const v1::DrainNodeRequest& request = call->request();
-  NodeOperations& nodes = call->broker().nodes();
-  nodes.SetDrained(NodeId(request.node_id()), !request.undo(), timeout,
-                   [call = std::move(call)](const absl::Status& changed) {
-                     if (!changed.ok()) return call->Reply(changed);
-                     call->Reply(v1::DrainNodeResponse());
-                   });
+Task<absl::Status> OnDrainNode(Broker& broker,
+                               const v1::DrainNodeRequest& request,
+                               RequestContext context) {
+  co_return co_await broker.nodes().SetDrained(NodeId(request.node_id()),
+                                               !request.undo(), context);
 }
 
-void OnBalanceGroups(
-    UnaryCallPtr<v1::BalanceGroupsRequest, v1::BalanceGroupsResponse> call,
-    absl::Duration timeout) {
-  BalanceOperations& balance = call->broker().balance();
-  BalanceRequest request;
-  request.dry_run = call->request().dry_run();
-  for (const v1::ShardPlacement& wanted : call->request().placements()) {
-    request.placements.push_back(
+Task<absl::StatusOr<v1::BalanceGroupsResponse>> OnBalanceGroups(
+    Broker& broker, const v1::BalanceGroupsRequest& request,
+    RequestContext context) {
+  BalanceRequest balance;
+  balance.dry_run = request.dry_run();
+  for (const v1::ShardPlacement& wanted : request.placements()) {
+    balance.placements.push_back(
         {wanted.stream_name(), wanted.shard_id(), GroupId(wanted.group_id())});
   }
-  balance.Balance(
-      std::move(request), timeout,
-      [call = std::move(call)](const absl::StatusOr<BalancedGroups>& done) {
-        if (!done.ok()) return call->Reply(done.status());
-        v1::BalanceGroupsResponse response;
-        const BalancePlan& plan = done->plan;
-        for (uint32_t group = 1; group < plan.before.size(); ++group) {
-          v1::GroupLoad& load = *response.add_groups();
-          load.set_group_id(group);
-          load.set_load_before(static_cast<uint64_t>(plan.before[group]));
-          load.set_load_after(static_cast<uint64_t>(plan.after[group]));
-        }
-        for (const PlannedMove& move : plan.moves) {
-          v1::MovedShard& moved = *response.add_moved_shards();
-          moved.set_stream_name(done->stream_names.at(move.shard.stream));
-          moved.set_shard_id(ShardIdToString(move.shard.shard));
-          moved.set_from_group_id(move.from.value());
-          moved.set_to_group_id(move.to.value());
-          moved.set_load(static_cast<uint64_t>(move.load));
-        }
-        call->Reply(std::move(response));
-      });
-}
-
-void OnAddGroups(UnaryCallPtr<v1::AddGroupsRequest, v1::AddGroupsResponse> call,
-                 absl::Duration timeout) {
-  const uint32_t count = call->request().count();
-  GroupGrowth& growth = call->broker().group_growth();
-  growth.Add(count, timeout,
-             [call = std::move(call)](const absl::StatusOr<uint32_t>& groups) {
-               if (!groups.ok()) return call->Reply(groups.status());
-               v1::AddGroupsResponse response;
-               response.set_group_count(*groups);
-               call->Reply(std::move(response));
-             });
-}
-
-void OnAddCell(UnaryCallPtr<v1::AddCellRequest, v1::AddCellResponse> call,
-               absl::Duration timeout) {
-  const uint32_t count = call->request().group_count();
-  GroupGrowth& growth = call->broker().group_growth();
-  growth.AddCell(
-      count == 0 ? GroupGrowth::kGroupsOfCell : count, timeout,
-      [call = std::move(call)](const absl::StatusOr<uint32_t>& groups) {
-        if (!groups.ok()) return call->Reply(groups.status());
-        v1::AddCellResponse response;
-        response.set_group_count(*groups);
-        call->Reply(std::move(response));
-      });
-}
-
-void OnDrainCell(UnaryCallPtr<v1::DrainCellRequest, v1::DrainCellResponse> call,
-                 absl::Duration timeout) {
-  const v1::DrainCellRequest& request = call->request();
-  GroupGrowth& growth = call->broker().group_growth();
-  growth.SetCellState(request.cell(),
-                      request.undo() ? CellState::kServes : CellState::kDrained,
-                      timeout, [call = std::move(call)](absl::Status changed) {
-                        if (!changed.ok()) return call->Reply(changed);
-                        call->Reply(v1::DrainCellResponse());
-                      });
-}
-
-void OnRemoveCell(
-    UnaryCallPtr<v1::RemoveCellRequest, v1::RemoveCellResponse> call,
-    absl::Duration timeout) {
-  const uint32_t cell = call->request().cell();
-  const bool moves_data = call->request().move_data();
-  GroupGrowth& growth = call->broker().group_growth();
-  if (moves_data) {
-    return growth.HandOverCell(
-        cell, timeout,
-        [call = std::move(call)](const absl::StatusOr<uint32_t>& left) {
-          if (!left.ok()) return call->Reply(left.status());
-          v1::RemoveCellResponse response;
-          response.set_groups_left(*left);
-          call->Reply(std::move(response));
-        });
+  CO_ASSIGN_OR_RETURN(
+      const BalancedGroups balanced,
+      co_await broker.balance().Balance(std::move(balance), context));
+  v1::BalanceGroupsResponse response;
+  const BalancePlan& plan = balanced.plan;
+  for (uint32_t group = 1; group < plan.before.size(); ++group) {
+    v1::GroupLoad& load = *response.add_groups();
+    load.set_group_id(group);
+    load.set_load_before(static_cast<uint64_t>(plan.before[group]));
+    load.set_load_after(static_cast<uint64_t>(plan.after[group]));
   }
-  growth.SetCellState(cell, CellState::kRemoved, timeout,
-                      [call = std::move(call)](absl::Status removed) {
-                        if (!removed.ok()) return call->Reply(removed);
-                        call->Reply(v1::RemoveCellResponse());
-                      });
+  for (const PlannedMove& move : plan.moves) {
+    v1::MovedShard& moved = *response.add_moved_shards();
+    moved.set_stream_name(balanced.stream_names.at(move.shard.stream));
+    moved.set_shard_id(ShardIdToString(move.shard.shard));
+    moved.set_from_group_id(move.from.value());
+    moved.set_to_group_id(move.to.value());
+    moved.set_load(static_cast<uint64_t>(move.load));
+  }
+  co_return response;
 }
 
-void OnFinalizeUpgrade(
-    UnaryCallPtr<v1::FinalizeUpgradeRequest, v1::FinalizeUpgradeResponse> call,
-    absl::Duration timeout) {
-  Upgrade& upgrade = call->broker().upgrade();
-  upgrade.Finish(timeout, [call = std::move(call)](absl::Status finished) {
-    if (!finished.ok()) return call->Reply(finished);
-    call->Reply(v1::FinalizeUpgradeResponse());
-  });
+Task<absl::StatusOr<v1::AddGroupsResponse>> OnAddGroups(
+    Broker& broker, const v1::AddGroupsRequest& request,
+    RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const uint32_t groups, co_await broker.group_growth().Add(
+                                                 request.count(), context));
+  v1::AddGroupsResponse response;
+  response.set_group_count(groups);
+  co_return response;
+}
+
+Task<absl::StatusOr<v1::AddCellResponse>> OnAddCell(
+    Broker& broker, const v1::AddCellRequest& request, RequestContext context) {
+  const uint32_t count = request.group_count() == 0 ? GroupGrowth::kGroupsOfCell
+                                                    : request.group_count();
+  CO_ASSIGN_OR_RETURN(const uint32_t groups,
+                      co_await broker.group_growth().AddCell(count, context));
+  v1::AddCellResponse response;
+  response.set_group_count(groups);
+  co_return response;
+}
+
+Task<absl::Status> OnDrainCell(Broker& broker,
+                               const v1::DrainCellRequest& request,
+                               RequestContext context) {
+  const CellState state =
+      request.undo() ? CellState::kServes : CellState::kDrained;
+  co_return co_await broker.group_growth().SetCellState(request.cell(), state,
+                                                        context);
+}
+
+Task<absl::StatusOr<v1::RemoveCellResponse>> OnRemoveCell(
+    Broker& broker, const v1::RemoveCellRequest& request,
+    RequestContext context) {
+  GroupGrowth& growth = broker.group_growth();
+  v1::RemoveCellResponse response;
+  if (request.move_data()) {
+    CO_ASSIGN_OR_RETURN(const uint32_t left,
+                        co_await growth.HandOverCell(request.cell(), context));
+    response.set_groups_left(left);
+  } else {
+    CO_RETURN_IF_ERROR(co_await growth.SetCellState(
+        request.cell(), CellState::kRemoved, context));
+  }
+  co_return response;
+}
+
+Task<absl::Status> OnFinalizeUpgrade(
+    Broker& broker, const v1::FinalizeUpgradeRequest& /*request*/,
+    RequestContext context) {
+  co_return co_await broker.upgrade().Finish(context);
 }
 
 }  // namespace

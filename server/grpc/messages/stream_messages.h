@@ -1,5 +1,5 @@
 // What the calls of streams.proto share: parts of their messages as the
-// Broker's values, and how they end.
+// Broker's values.
 #ifndef TRIREME_SERVER_GRPC_MESSAGES_STREAM_MESSAGES_H_
 #define TRIREME_SERVER_GRPC_MESSAGES_STREAM_MESSAGES_H_
 
@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -76,23 +75,6 @@ inline absl::StatusOr<RecordDistribution> DistributionOf(
   }
   return BadEnum("recordDistributionStrategy", strategy,
                  {"AUTO", "USER_PARTITION_KEY"});
-}
-
-// Ends a call with an empty message.
-template <typename Call>
-auto Acknowledge(Call call) {
-  return [call = std::move(call)](absl::Status status) {
-    call->Acknowledge(status);
-  };
-}
-
-// Ends a call with `convert(found, account)`.
-template <typename Call, typename Convert>
-auto RespondWith(Call call, Convert convert) {
-  return [call = std::move(call), convert](auto found) {
-    if (!found.ok()) return call->Reply(found.status());
-    call->Reply(convert(*found, call->broker().account()));
-  };
 }
 
 inline v1::StreamMode ToMessage(StreamMode mode) {

@@ -56,7 +56,11 @@ void PutRecordsStream::OnReadDone(bool ok) {
     }
   }
   if (put == nullptr) return Turn();
-  const bool proposed = Begin(put);
+  // Start returns when the put first waits. Unless it is proposed or has ended
+  // by then, the next one could overtake it.
+  const uint64_t number = sequence_->next_put();
+  Start(Run(put));
+  const bool proposed = sequence_->IsProposed(number);
   {
     absl::MutexLock lock(&mu_);
     if (!proposed && !starting_done_) holding_ = put;
@@ -66,37 +70,22 @@ void PutRecordsStream::OnReadDone(bool ok) {
   Turn();
 }
 
-// See Broker::PutRecords for the answer.
-bool PutRecordsStream::Begin(Put* put) {
-  absl::Status parsed = ParseMessage(put->buffer, &put->request);
-  if (!parsed.ok()) return PutIfAllowed(put, std::move(parsed));
-  if (auto allowed = access_.TryCheckAgain(put->request))
-    return PutIfAllowed(put, *std::move(allowed));
-  broker_->router().Refresh(TimeLeft(*context_),
-                            [this, put](absl::Status status) {
-                              if (status.ok())
-                                status = access_.CheckAgain(put->request);
-                              PutIfAllowed(put, std::move(status));
-                            });
-  return false;
-}
-
-bool PutRecordsStream::PutIfAllowed(Put* put, absl::Status allowed) {
-  if (!allowed.ok()) {
-    OnPut(put, std::move(allowed));
-    return true;
-  }
+Task<> PutRecordsStream::Run(Put* put) {
+  const absl::Status parsed = ParseMessage(put->buffer, &put->request);
+  if (!parsed.ok()) co_return OnPut(put, parsed);
+  const RequestContext context(broker_->clock(), TimeLeft(*context_),
+                               &access_.caller());
+  const auto local = [&] { return access_.TryCheckAgain(put->request); };
+  const auto fresh = [&] { return access_.CheckAgain(put->request); };
+  const absl::Status allowed =
+      co_await broker_->router().LocalOrFresh(local, fresh, context);
+  if (!allowed.ok()) co_return OnPut(put, allowed);
   absl::StatusOr<PutRecordsRequest> request = FromMessage(put->request);
-  if (!request.ok()) {
-    OnPut(put, request.status());
-    return true;
-  }
+  if (!request.ok()) co_return OnPut(put, request.status());
   request->sequence = sequence_;
-  return broker_->puts().PutRecords(
-      *request, TimeLeft(*context_),
-      [this, put](absl::StatusOr<PutRecordsResponse> out) {
-        OnPut(put, std::move(out));
-      });
+  absl::StatusOr<PutRecordsResponse> response =
+      co_await broker_->puts().PutRecords(*std::move(request), context);
+  OnPut(put, std::move(response));
 }
 
 void PutRecordsStream::OnPut(Put* put,

@@ -21,6 +21,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
+#include "server/base/api/task.h"
 #include "server/broker/broker.h"
 #include "server/grpc/calls/call_access.h"
 #include "trireme/v1/records.pb.h"
@@ -55,8 +56,8 @@ class PutRecordsStream
     std::optional<absl::Status> finish;
   };
 
-  bool Begin(Put* put);
-  bool PutIfAllowed(Put* put, absl::Status allowed);
+  Task<> Run(Put* put);
+  // After it, this object may be gone.
   void OnPut(Put* put, absl::StatusOr<PutRecordsResponse> response);
 
   // Something happened: true when the caller must now call Turn, without the

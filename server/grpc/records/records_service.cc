@@ -26,52 +26,43 @@ const RecordOperations& Declared() {
   return operations;
 }
 
-using PutRecordCall = UnaryCall<v1::PutRecordRequest, v1::PutRecordResponse>;
-using PutRecordsCall = UnaryCall<v1::PutRecordsRequest, v1::PutRecordsResponse>;
-using ReleaseProducerCall =
-    UnaryCall<v1::ReleaseProducerRequest, v1::ReleaseProducerResponse>;
-using IteratorCall =
-    UnaryCall<v1::GetShardIteratorRequest, v1::GetShardIteratorResponse>;
-
-void OnPutRecord(std::unique_ptr<PutRecordCall> call, absl::Duration timeout) {
-  const v1::PutRecordRequest& message = call->request();
-  call->broker().puts().PutRecord(
-      FromMessage(message), timeout,
-      [call = std::move(call)](absl::StatusOr<PutResult> put) {
-        call->Answer(put);
-      });
+Task<absl::StatusOr<v1::PutRecordResponse>> OnPutRecord(
+    Broker& broker, const v1::PutRecordRequest& message,
+    RequestContext context) {
+  const absl::StatusOr<PutResult> put =
+      co_await broker.puts().PutRecord(FromMessage(message), context);
+  if (!put.ok()) co_return put.status();
+  v1::PutRecordResponse response;
+  ToMessage(*put, &response);
+  co_return response;
 }
 
-void OnPutRecords(std::unique_ptr<PutRecordsCall> call,
-                  absl::Duration timeout) {
-  const absl::StatusOr<PutRecordsRequest> puts = FromMessage(call->request());
-  if (!puts.ok()) return call->Reply(puts.status());
-  call->broker().puts().PutRecords(
-      *puts, timeout,
-      [call = std::move(call)](absl::StatusOr<PutRecordsResponse> put) {
-        if (!put.ok()) return call->Reply(put.status());
-        call->Reply(ToMessage(*put, call->request()));
-      });
+Task<absl::StatusOr<v1::PutRecordsResponse>> OnPutRecords(
+    Broker& broker, const v1::PutRecordsRequest& message,
+    RequestContext context) {
+  CO_ASSIGN_OR_RETURN(PutRecordsRequest request, FromMessage(message));
+  CO_ASSIGN_OR_RETURN(
+      const PutRecordsResponse put,
+      co_await broker.puts().PutRecords(std::move(request), context));
+  co_return ToMessage(put, message);
 }
 
-void OnReleaseProducer(std::unique_ptr<ReleaseProducerCall> call,
-                       absl::Duration timeout) {
-  const v1::ReleaseProducerRequest& message = call->request();
-  call->broker().producer_releases().Release(
-      FromMessage(message), timeout,
-      [call = std::move(call)](const absl::Status& status) {
-        call->Acknowledge(status);
-      });
+Task<absl::Status> OnReleaseProducer(Broker& broker,
+                                     const v1::ReleaseProducerRequest& message,
+                                     RequestContext context) {
+  co_return co_await broker.producer_releases().Release(FromMessage(message),
+                                                        context);
 }
 
-void OnGetShardIterator(std::unique_ptr<IteratorCall> call,
-                        absl::Duration timeout) {
-  const v1::GetShardIteratorRequest& message = call->request();
-  call->broker().reads().GetShardIterator(
-      FromMessage(message), timeout,
-      [call = std::move(call)](absl::StatusOr<GetShardIteratorResponse> found) {
-        call->Answer(found);
-      });
+Task<absl::StatusOr<v1::GetShardIteratorResponse>> OnGetShardIterator(
+    Broker& broker, const v1::GetShardIteratorRequest& message,
+    RequestContext context) {
+  CO_ASSIGN_OR_RETURN(
+      const GetShardIteratorResponse found,
+      co_await broker.reads().GetShardIterator(FromMessage(message), context));
+  v1::GetShardIteratorResponse response;
+  ToMessage(found, &response);
+  co_return response;
 }
 
 // A GetRecords call: holds its place among the reads until it is sent.
@@ -82,25 +73,30 @@ class GetRecordsCall : public grpc::ServerUnaryReactor {
                  OperationMetrics* metrics, const grpc::ByteBuffer& request,
                  grpc::ByteBuffer* response)
       : id_(AnswerWithId(context)), timer_(metrics) {
-    const absl::StatusOr<BegunCall> begun = BeginCall(
-        served, context, id_, Declared().get_records, request, &request_);
-    if (!begun.ok()) {
-      End(begun.status());
-      return;
-    }
-    begun->broker->reads().GetRecords(
-        FromMessage(request_), TimeLeft(context),
-        [this, response](absl::StatusOr<GetRecordsResponse> read) {
-          if (!read.ok()) return End(read.status());
-          *response = ToBuffer(*read);
-          ticket_ = std::move(read->ticket);
-          End(absl::OkStatus());
-        });
+    Start(Serve(served, context, request, response));
   }
 
   void OnDone() override { delete this; }
 
  private:
+  Task<> Serve(const ServedBroker& served,
+               const grpc::ServerContextBase& grpc_context,
+               const grpc::ByteBuffer& request, grpc::ByteBuffer* response) {
+    v1::GetRecordsRequest message;
+    const absl::StatusOr<BegunCall> begun = BeginCall(
+        served, grpc_context, id_, Declared().get_records, request, &message);
+    if (!begun.ok()) co_return End(begun.status());
+    Broker& broker = *begun->broker;
+    const RequestContext context(broker.clock(), TimeLeft(grpc_context),
+                                 &begun->access.caller());
+    absl::StatusOr<GetRecordsResponse> read =
+        co_await broker.reads().GetRecords(FromMessage(message), context);
+    if (!read.ok()) co_return End(read.status());
+    *response = ToBuffer(*read);
+    ticket_ = std::move(read->ticket);
+    End(absl::OkStatus());
+  }
+
   void End(const absl::Status& status) {
     timer_.End(ErrorNameOf(status), id_.text());
     Finish(ToGrpcStatus(status, id_));
@@ -108,7 +104,6 @@ class GetRecordsCall : public grpc::ServerUnaryReactor {
 
   const RequestId id_;
   const CallTimer timer_;
-  v1::GetRecordsRequest request_;
   Ticket ticket_;
 };
 

@@ -59,26 +59,23 @@ void ToMessage(const AccessDirectory& known, const Account& account,
   }
 }
 
-template <typename Call, typename Response>
-void AddPolicyWarnings(const Call& call, Response* response) {
+template <typename Response>
+void AddPolicyWarnings(absl::string_view policy, const Account& account,
+                       Response* response) {
   for (std::string& warning :
-       PolicyWarnings(call->request().policy(), Policy::Kind::kOfUser,
-                      call->broker().account()))
+       PolicyWarnings(policy, Policy::Kind::kOfUser, account))
     response->add_warnings(std::move(warning));
 }
 
-void OnPutUser(UnaryCallPtr<v1::PutUserRequest, v1::PutUserResponse> call,
-               absl::Duration timeout) {
-  const v1::PutUserRequest& message = call->request();
-  AccessOperations& access = call->broker().access();
-  access.PutUser(message.user_name(), message.policy(), timeout,
-                 [call = std::move(call)](const absl::StatusOr<bool>& created) {
-                   if (!created.ok()) return call->Reply(created.status());
-                   v1::PutUserResponse response;
-                   response.set_created(*created);
-                   AddPolicyWarnings(call, &response);
-                   call->Reply(response);
-                 });
+Task<absl::StatusOr<v1::PutUserResponse>> OnPutUser(
+    Broker& broker, const v1::PutUserRequest& message, RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const bool created,
+                      co_await broker.access().PutUser(
+                          message.user_name(), message.policy(), context));
+  v1::PutUserResponse response;
+  response.set_created(created);
+  AddPolicyWarnings(message.policy(), broker.account(), &response);
+  co_return response;
 }
 
 void AddIssuerWarning(const v1::PutRoleRequest& request, const Broker& broker,
@@ -92,118 +89,88 @@ void AddIssuerWarning(const v1::PutRoleRequest& request, const Broker& broker,
   }
 }
 
-void OnPutRole(UnaryCallPtr<v1::PutRoleRequest, v1::PutRoleResponse> call,
-               absl::Duration timeout) {
-  const v1::PutRoleRequest& message = call->request();
+Task<absl::StatusOr<v1::PutRoleResponse>> OnPutRole(
+    Broker& broker, const v1::PutRoleRequest& message, RequestContext context) {
   std::vector<TrustRule> rules;
   for (const v1::TrustRule& rule : message.trust_rules())
     rules.push_back({rule.issuer(), rule.audience(), rule.subject()});
-  AccessOperations& access = call->broker().access();
-  access.PutRole(message.user_name(), message.policy(), std::move(rules),
-                 message.max_session_duration_seconds(), timeout,
-                 [call = std::move(call)](const absl::Status& put) {
-                   if (!put.ok()) return call->Reply(put);
-                   v1::PutRoleResponse response;
-                   response.set_role_arn(RoleArn(call->broker().account(),
-                                                 call->request().user_name()));
-                   AddPolicyWarnings(call, &response);
-                   AddIssuerWarning(call->request(), call->broker(), &response);
-                   call->Reply(response);
-                 });
+  CO_RETURN_IF_ERROR(co_await broker.access().PutRole(
+      message.user_name(), message.policy(), std::move(rules),
+      message.max_session_duration_seconds(), context));
+  v1::PutRoleResponse response;
+  response.set_role_arn(RoleArn(broker.account(), message.user_name()));
+  AddPolicyWarnings(message.policy(), broker.account(), &response);
+  AddIssuerWarning(message, broker, &response);
+  co_return response;
 }
 
-void OnDeleteUser(
-    UnaryCallPtr<v1::DeleteUserRequest, v1::DeleteUserResponse> call,
-    absl::Duration timeout) {
-  const v1::DeleteUserRequest& message = call->request();
-  const UserRemoval& removal = call->broker().user_removal();
-  removal.Delete(message.user_name(), timeout, Acknowledge(std::move(call)));
+Task<absl::Status> OnDeleteUser(Broker& broker,
+                                const v1::DeleteUserRequest& message,
+                                RequestContext context) {
+  co_return co_await broker.user_removal().Delete(message.user_name(), context);
 }
 
-void OnListUsers(UnaryCallPtr<v1::ListUsersRequest, v1::ListUsersResponse> call,
-                 absl::Duration timeout) {
-  AccessOperations& access = call->broker().access();
-  access.Read(timeout,
-              [call = std::move(call)](
-                  const absl::StatusOr<AccessOperations::DirectoryPtr>& known) {
-                if (!known.ok()) return call->Reply(known.status());
-                v1::ListUsersResponse response;
-                ToMessage(**known, call->broker().account(), &response);
-                call->Reply(response);
-              });
+Task<absl::StatusOr<v1::ListUsersResponse>> OnListUsers(
+    Broker& broker, const v1::ListUsersRequest& /*message*/,
+    RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const auto known, co_await broker.access().Read(context));
+  v1::ListUsersResponse response;
+  ToMessage(*known, broker.account(), &response);
+  co_return response;
 }
 
-void OnCreateAccessKey(
-    UnaryCallPtr<v1::CreateAccessKeyRequest, v1::CreateAccessKeyResponse> call,
-    absl::Duration timeout) {
-  const v1::CreateAccessKeyRequest& message = call->request();
-  AccessOperations& access = call->broker().access();
-  access.CreateKey(
-      message.user_name(), timeout,
-      [call = std::move(call)](const absl::StatusOr<AccessKey>& made) {
-        if (!made.ok()) return call->Reply(made.status());
-        v1::CreateAccessKeyResponse response;
-        response.set_access_key_id(made->id);
-        response.set_secret_access_key(made->secret);
-        call->Reply(response);
-      });
+Task<absl::StatusOr<v1::CreateAccessKeyResponse>> OnCreateAccessKey(
+    Broker& broker, const v1::CreateAccessKeyRequest& message,
+    RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const AccessKey made, co_await broker.access().CreateKey(
+                                                message.user_name(), context));
+  v1::CreateAccessKeyResponse response;
+  response.set_access_key_id(made.id);
+  response.set_secret_access_key(made.secret);
+  co_return response;
 }
 
-void OnUpdateAccessKey(
-    UnaryCallPtr<v1::UpdateAccessKeyRequest, v1::UpdateAccessKeyResponse> call,
-    absl::Duration timeout) {
-  const v1::UpdateAccessKeyRequest& message = call->request();
-  AccessOperations& access = call->broker().access();
-  access.SetDisabled(message.access_key_id(), message.disabled(), timeout,
-                     Acknowledge(std::move(call)));
+Task<absl::Status> OnUpdateAccessKey(Broker& broker,
+                                     const v1::UpdateAccessKeyRequest& message,
+                                     RequestContext context) {
+  co_return co_await broker.access().SetDisabled(message.access_key_id(),
+                                                 message.disabled(), context);
 }
 
-void OnDeleteAccessKey(
-    UnaryCallPtr<v1::DeleteAccessKeyRequest, v1::DeleteAccessKeyResponse> call,
-    absl::Duration timeout) {
-  const v1::DeleteAccessKeyRequest& message = call->request();
-  AccessOperations& access = call->broker().access();
-  access.DeleteKey(message.access_key_id(), timeout,
-                   Acknowledge(std::move(call)));
+Task<absl::Status> OnDeleteAccessKey(Broker& broker,
+                                     const v1::DeleteAccessKeyRequest& message,
+                                     RequestContext context) {
+  co_return co_await broker.access().DeleteKey(message.access_key_id(),
+                                               context);
 }
 
-void OnUpdateAccessMode(
-    UnaryCallPtr<v1::UpdateAccessModeRequest, v1::UpdateAccessModeResponse>
-        call,
-    absl::Duration timeout) {
-  const v1::AccessMode mode = call->request().mode();
-  if (mode != v1::OPEN && mode != v1::CLOSED) {
-    return call->Reply(BadEnum("mode", mode, {"OPEN", "CLOSED"}));
-  }
-  AccessOperations& access = call->broker().access();
-  access.SetClosed(mode == v1::CLOSED, timeout, Acknowledge(std::move(call)));
+Task<absl::Status> OnUpdateAccessMode(
+    Broker& broker, const v1::UpdateAccessModeRequest& message,
+    RequestContext context) {
+  const v1::AccessMode mode = message.mode();
+  if (mode != v1::OPEN && mode != v1::CLOSED)
+    co_return BadEnum("mode", mode, {"OPEN", "CLOSED"});
+  co_return co_await broker.access().SetClosed(mode == v1::CLOSED, context);
 }
 
-void OnGetCallerIdentity(
-    UnaryCallPtr<v1::GetCallerIdentityRequest, v1::GetCallerIdentityResponse>
-        call,
-    absl::Duration /*timeout*/) {
+Task<absl::StatusOr<v1::GetCallerIdentityResponse>> OnGetCallerIdentity(
+    Broker& broker, const v1::GetCallerIdentityRequest& /*message*/,
+    RequestContext context) {
   v1::GetCallerIdentityResponse response;
-  const Authorizer& authorizer = call->broker().authorizer();
-  if (const auto user = authorizer.UserOf(call->caller())) {
-    response.set_arn(authorizer.CallerArn(call->caller(), *user));
+  const Authorizer& authorizer = broker.authorizer();
+  if (const auto user = authorizer.UserOf(context.caller())) {
+    response.set_arn(authorizer.CallerArn(context.caller(), *user));
     response.set_user_name(user->name);
-    response.set_access_key_id(call->caller().access_key_id);
+    response.set_access_key_id(context.caller().access_key_id);
   }
-  call->Reply(response);
+  co_return response;
 }
 
-void OnSimulateAccess(
-    UnaryCallPtr<v1::SimulateAccessRequest, v1::SimulateAccessResponse> call,
-    absl::Duration timeout) {
-  AccessOperations& access = call->broker().access();
-  access.Read(
-      timeout,
-      [call = std::move(call)](
-          const absl::StatusOr<AccessOperations::DirectoryPtr>& known) {
-        if (!known.ok()) return call->Reply(known.status());
-        call->Reply(SimulateAccess(call->broker(), **known, call->request()));
-      });
+Task<absl::StatusOr<v1::SimulateAccessResponse>> OnSimulateAccess(
+    Broker& broker, const v1::SimulateAccessRequest& message,
+    RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const auto known, co_await broker.access().Read(context));
+  co_return SimulateAccess(broker, *known, message);
 }
 
 }  // namespace

@@ -121,30 +121,17 @@ v1::ChannelRow RowOf(const v1::ChannelSettings& settings) {
   return row;
 }
 
-template <typename Response, typename Call>
-Done<FoundChannel> ReplyWithChannel(Call call) {
-  return [call = std::move(call)](
-             const absl::StatusOr<FoundChannel>& found) mutable {
-    if (!found.ok()) return call->Reply(found.status());
-    Response response;
-    ToMessage(*found, call->broker(), response.mutable_channel());
-    call->Reply(std::move(response));
-  };
+template <typename Response>
+Response ChannelResponse(const FoundChannel& found, Broker& broker) {
+  Response response;
+  ToMessage(found, broker, response.mutable_channel());
+  return response;
 }
 
-template <typename Call, typename Run>
-void OfChannel(Call call, absl::Duration timeout, Run run) {
-  ChannelOperations& channels = call->broker().channels();
-  const std::string name = call->request().channel();
-  WithOutletArn(channels, name, std::move(call), timeout, std::move(run));
-}
-
-void OnCreateChannel(
-    UnaryCallPtr<v1::CreateChannelRequest, v1::CreateChannelResponse> call,
-    absl::Duration timeout) {
-  const v1::CreateChannelRequest& request = call->request();
-  const absl::Status checked = CheckSettings(request.settings());
-  if (!checked.ok()) return call->Reply(checked);
+Task<absl::StatusOr<v1::CreateChannelResponse>> OnCreateChannel(
+    Broker& broker, const v1::CreateChannelRequest& request,
+    RequestContext context) {
+  CO_RETURN_IF_ERROR(CheckSettings(request.settings()));
   CreateChannelRequest create;
   create.name = request.channel_name();
   create.stream.name = request.stream_name();
@@ -154,96 +141,81 @@ void OnCreateChannel(
   if (request.has_from_timestamp())
     create.start = TimeOf(request.from_timestamp());
   if (request.has_schema()) create.schema = request.schema().definition();
-  ChannelOperations& channels = call->broker().channels();
-  const absl::Status allowed =
-      channels.Admit(create, call->broker().authorizer(), call->caller());
-  if (!allowed.ok()) return call->Reply(allowed);
-  channels.Create(create, timeout,
-                  ReplyWithChannel<v1::CreateChannelResponse>(std::move(call)));
+  ChannelOperations& channels = broker.channels();
+  CO_RETURN_IF_ERROR(
+      channels.Admit(create, broker.authorizer(), context.caller()));
+  CO_ASSIGN_OR_RETURN(const FoundChannel channel,
+                      co_await channels.Create(std::move(create), context));
+  co_return ChannelResponse<v1::CreateChannelResponse>(channel, broker);
 }
 
-void OnUpdateChannel(
-    UnaryCallPtr<v1::UpdateChannelRequest, v1::UpdateChannelResponse> call,
-    absl::Duration timeout) {
-  OfChannel(std::move(call), timeout,
-            [](auto found, const std::string& arn, absl::Duration left) {
-              const v1::UpdateChannelRequest& request = found->request();
-              UpdateChannelRequest update;
-              if (request.has_schema())
-                update.schema = request.schema().definition();
-              if (!request.key_template().empty()) {
-                update.key_template = request.key_template();
-                update.authorize = std::bind_front(
-                    AuthorizeRedirection,
-                    std::ref(found->broker().authorizer()), found->caller());
-              }
-              if ((!update.schema && !update.key_template) ||
-                  request.freshness_seconds() != 0)
-                update.freshness_s = request.freshness_seconds();
-              ChannelOperations& channels = found->broker().channels();
-              channels.Update(arn, update, left,
-                              ReplyWithChannel<v1::UpdateChannelResponse>(
-                                  std::move(found)));
-            });
+Task<absl::StatusOr<v1::UpdateChannelResponse>> OnUpdateChannel(
+    Broker& broker, const v1::UpdateChannelRequest& request,
+    RequestContext context) {
+  ChannelOperations& channels = broker.channels();
+  CO_ASSIGN_OR_RETURN(const std::string arn,
+                      co_await channels.FindArn(request.channel(), context));
+  UpdateChannelRequest update;
+  if (request.has_schema()) update.schema = request.schema().definition();
+  if (!request.key_template().empty()) {
+    update.key_template = request.key_template();
+    update.authorize = std::bind_front(
+        AuthorizeRedirection, std::ref(broker.authorizer()), context.caller());
+  }
+  if ((!update.schema && !update.key_template) ||
+      request.freshness_seconds() != 0)
+    update.freshness_s = request.freshness_seconds();
+  CO_ASSIGN_OR_RETURN(
+      const FoundChannel channel,
+      co_await channels.Update(arn, std::move(update), context));
+  co_return ChannelResponse<v1::UpdateChannelResponse>(channel, broker);
 }
 
-void OnRedeliverChannel(
-    UnaryCallPtr<v1::RedeliverChannelRequest, v1::RedeliverChannelResponse>
-        call,
-    absl::Duration timeout) {
-  OfChannel(
-      std::move(call), timeout,
-      [](auto found, const std::string& arn, absl::Duration left) {
-        Broker& broker = found->broker();
-        AuthorizeChannel authorize =
-            std::bind_front(AuthorizeDelivery, std::ref(broker.authorizer()),
-                            &broker.tables(), found->caller());
-        broker.channels().Redeliver(
-            arn, std::move(authorize), left,
-            ReplyWithChannel<v1::RedeliverChannelResponse>(std::move(found)));
-      });
+Task<absl::StatusOr<v1::RedeliverChannelResponse>> OnRedeliverChannel(
+    Broker& broker, const v1::RedeliverChannelRequest& request,
+    RequestContext context) {
+  ChannelOperations& channels = broker.channels();
+  CO_ASSIGN_OR_RETURN(const std::string arn,
+                      co_await channels.FindArn(request.channel(), context));
+  AuthorizeChannel authorize =
+      std::bind_front(AuthorizeDelivery, std::ref(broker.authorizer()),
+                      &broker.tables(), context.caller());
+  CO_ASSIGN_OR_RETURN(
+      const FoundChannel channel,
+      co_await channels.Redeliver(arn, std::move(authorize), context));
+  co_return ChannelResponse<v1::RedeliverChannelResponse>(channel, broker);
 }
 
-void OnDeleteChannel(
-    UnaryCallPtr<v1::DeleteChannelRequest, v1::DeleteChannelResponse> call,
-    absl::Duration timeout) {
-  OfChannel(std::move(call), timeout,
-            [](auto found, const std::string& arn, absl::Duration left) {
-              ChannelOperations& channels = found->broker().channels();
-              channels.Delete(arn, left,
-                              ReplyWithNothing<v1::DeleteChannelResponse>(
-                                  std::move(found)));
-            });
+Task<absl::Status> OnDeleteChannel(Broker& broker,
+                                   const v1::DeleteChannelRequest& request,
+                                   RequestContext context) {
+  ChannelOperations& channels = broker.channels();
+  CO_ASSIGN_OR_RETURN(const std::string arn,
+                      co_await channels.FindArn(request.channel(), context));
+  co_return co_await channels.Delete(arn, context);
 }
 
-void OnDescribeChannel(
-    UnaryCallPtr<v1::DescribeChannelRequest, v1::DescribeChannelResponse> call,
-    absl::Duration timeout) {
-  OfChannel(std::move(call), timeout,
-            [](auto found, const std::string& arn, absl::Duration left) {
-              ChannelOperations& channels = found->broker().channels();
-              channels.Describe(arn, left,
-                                ReplyWithChannel<v1::DescribeChannelResponse>(
-                                    std::move(found)));
-            });
+Task<absl::StatusOr<v1::DescribeChannelResponse>> OnDescribeChannel(
+    Broker& broker, const v1::DescribeChannelRequest& request,
+    RequestContext context) {
+  ChannelOperations& channels = broker.channels();
+  CO_ASSIGN_OR_RETURN(const std::string arn,
+                      co_await channels.FindArn(request.channel(), context));
+  CO_ASSIGN_OR_RETURN(const FoundChannel channel,
+                      co_await channels.Describe(arn, context));
+  co_return ChannelResponse<v1::DescribeChannelResponse>(channel, broker);
 }
 
-void OnListChannels(
-    UnaryCallPtr<v1::ListChannelsRequest, v1::ListChannelsResponse> call,
-    absl::Duration timeout) {
-  const ListOutletsRequest list = ListRequestOf(call->request());
-  ChannelOperations& channels = call->broker().channels();
-  channels.List(
-      list, timeout,
-      [call = std::move(call)](
-          const absl::StatusOr<ListOutletsResponse<Channel>>& found) mutable {
-        if (!found.ok()) return call->Reply(found.status());
-        v1::ListChannelsResponse response;
-        for (const FoundChannel& channel : found->outlets)
-          ToMessage(channel, call->broker(), response.add_channels());
-        response.set_next_token(found->next_token);
-        call->Reply(response);
-      });
+Task<absl::StatusOr<v1::ListChannelsResponse>> OnListChannels(
+    Broker& broker, const v1::ListChannelsRequest& request,
+    RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const auto found, co_await broker.channels().List(
+                                            ListRequestOf(request), context));
+  v1::ListChannelsResponse response;
+  for (const FoundChannel& channel : found.outlets)
+    ToMessage(channel, broker, response.add_channels());
+  response.set_next_token(found.next_token);
+  co_return response;
 }
 
 }  // namespace

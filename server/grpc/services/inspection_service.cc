@@ -5,111 +5,76 @@
 #include "server/cluster/inspection/inspection.h"
 #include "server/delivery/channels/channel_operations.h"
 #include "server/grpc/calls/api_services.h"
-#include "server/grpc/messages/outlet_calls.h"
 #include "trireme/v1/inspection.pb.h"
 
 namespace trireme {
 namespace {
 
-template <typename Request, typename Response>
-Done<Response> ReplyWithMessage(UnaryCallPtr<Request, Response> call) {
-  return [call = std::move(call)](const absl::StatusOr<Response>& response) {
-    call->Reply(response);
-  };
+Task<absl::StatusOr<v1::ListAccessibleResourcesResponse>>
+OnListAccessibleResources(Broker& broker,
+                          const v1::ListAccessibleResourcesRequest& request,
+                          RequestContext context) {
+  co_return co_await broker.inspection().ListAccessibleResources(request,
+                                                                 context);
 }
 
-void OnListAccessibleResources(UnaryCallPtr<v1::ListAccessibleResourcesRequest,
-                                            v1::ListAccessibleResourcesResponse>
-                                   call,
-                               absl::Duration timeout) {
-  const auto& running = *call;
-  running.broker().inspection().ListAccessibleResources(
-      running.request(), running.caller(), timeout,
-      ReplyWithMessage(std::move(call)));
+Task<absl::StatusOr<v1::GetStreamMetricsResponse>> OnGetStreamMetrics(
+    Broker& broker, const v1::GetStreamMetricsRequest& request,
+    RequestContext context) {
+  co_return co_await broker.inspection().GetStreamMetrics(request, context);
 }
 
-void OnGetStreamMetrics(
-    UnaryCallPtr<v1::GetStreamMetricsRequest, v1::GetStreamMetricsResponse>
-        call,
-    absl::Duration timeout) {
-  const auto& running = *call;
-  running.broker().inspection().GetStreamMetrics(
-      running.request(), timeout, ReplyWithMessage(std::move(call)));
+Task<absl::StatusOr<v1::GetReaderLagResponse>> OnGetReaderLag(
+    Broker& broker, const v1::GetReaderLagRequest& request,
+    RequestContext context) {
+  co_return co_await broker.inspection().GetReaderLag(request, context);
 }
 
-void OnGetReaderLag(
-    UnaryCallPtr<v1::GetReaderLagRequest, v1::GetReaderLagResponse> call,
-    absl::Duration timeout) {
-  const auto& running = *call;
-  running.broker().inspection().GetReaderLag(running.request(), timeout,
-                                             ReplyWithMessage(std::move(call)));
-}
-
-void OnSearchRecords(
-    UnaryCallPtr<v1::SearchRecordsRequest, v1::SearchRecordsResponse> call,
-    absl::Duration timeout) {
-  const auto& running = *call;
-  const auto may_read_schema = [&running](const SchemaId& id) {
-    Authorizer& authorizer = running.broker().authorizer();
+Task<absl::StatusOr<v1::SearchRecordsResponse>> OnSearchRecords(
+    Broker& broker, const v1::SearchRecordsRequest& request,
+    RequestContext context) {
+  const auto may_read_schema = [&](const SchemaId& id) {
+    Authorizer& authorizer = broker.authorizer();
     return authorizer.IsOpenToAll() ||
-           authorizer.Allows(running.caller(), "glue:GetSchemaVersion",
-                             SchemaResource(running.broker(), id));
+           authorizer.Allows(context.caller(), "glue:GetSchemaVersion",
+                             SchemaResource(broker, id));
   };
-  running.broker().inspection().SearchRecords(
-      running.request(), may_read_schema, timeout,
-      ReplyWithMessage(std::move(call)));
+  co_return co_await broker.inspection().SearchRecords(request, may_read_schema,
+                                                       context);
 }
 
-void OnSampleHotKeys(
-    UnaryCallPtr<v1::SampleHotKeysRequest, v1::SampleHotKeysResponse> call,
-    absl::Duration timeout) {
-  const auto& running = *call;
-  running.broker().inspection().SampleHotKeys(
-      running.request(), timeout, ReplyWithMessage(std::move(call)));
+Task<absl::StatusOr<v1::SampleHotKeysResponse>> OnSampleHotKeys(
+    Broker& broker, const v1::SampleHotKeysRequest& request,
+    RequestContext context) {
+  co_return co_await broker.inspection().SampleHotKeys(request, context);
 }
 
-// Passes the call to `run` with the channel that it names.
-template <typename Call, typename Run>
-void WithInspectedChannel(Call call, absl::Duration timeout, Run run) {
-  const auto describe = [run](Call named, const std::string& arn,
-                              absl::Duration left) {
-    const ChannelOperations& channels = named->broker().channels();
-    channels.Describe(arn, left,
-                      [named = std::move(named),
-                       run](absl::StatusOr<FoundChannel> found) mutable {
-                        if (!found.ok()) return named->Reply(found.status());
-                        run(std::move(named), *std::move(found));
-                      });
-  };
-  const auto& running = *call;
-  WithOutletArn(running.broker().channels(), running.request().channel(),
-                std::move(call), timeout, describe);
+Task<absl::StatusOr<FoundChannel>> FindInspectedChannel(
+    const ChannelOperations& channels, const std::string& name,
+    RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const std::string arn,
+                      co_await channels.FindArn(name, context));
+  co_return co_await channels.Describe(arn, context);
 }
 
-using ChannelLagCall =
-    UnaryCallPtr<v1::GetChannelLagRequest, v1::GetChannelLagResponse>;
-
-void OnGetChannelLag(ChannelLagCall call, absl::Duration timeout) {
-  WithInspectedChannel(
-      std::move(call), timeout,
-      [timeout](ChannelLagCall found, FoundChannel channel) {
-        const Inspection& inspection = found->broker().inspection();
-        inspection.GetChannelLag(std::move(channel), timeout,
-                                 ReplyWithMessage(std::move(found)));
-      });
+Task<absl::StatusOr<v1::GetChannelLagResponse>> OnGetChannelLag(
+    Broker& broker, const v1::GetChannelLagRequest& request,
+    RequestContext context) {
+  CO_ASSIGN_OR_RETURN(FoundChannel channel,
+                      co_await FindInspectedChannel(
+                          broker.channels(), request.channel(), context));
+  co_return co_await broker.inspection().GetChannelLag(std::move(channel),
+                                                       context);
 }
 
-void OnReadRejectedRecords(UnaryCallPtr<v1::ReadRejectedRecordsRequest,
-                                        v1::ReadRejectedRecordsResponse>
-                               call,
-                           absl::Duration timeout) {
-  WithInspectedChannel(std::move(call), timeout,
-                       [timeout](auto found, FoundChannel channel) {
-                         const auto& running = *found;
-                         running.broker().inspection().ReadRejectedRecords(
-                             running.request(), std::move(channel.outlet),
-                             timeout, ReplyWithMessage(std::move(found)));
-                       });
+Task<absl::StatusOr<v1::ReadRejectedRecordsResponse>> OnReadRejectedRecords(
+    Broker& broker, const v1::ReadRejectedRecordsRequest& request,
+    RequestContext context) {
+  CO_ASSIGN_OR_RETURN(FoundChannel channel,
+                      co_await FindInspectedChannel(
+                          broker.channels(), request.channel(), context));
+  co_return co_await broker.inspection().ReadRejectedRecords(
+      request, std::move(channel.outlet), context);
 }
 
 }  // namespace

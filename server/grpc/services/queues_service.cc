@@ -1,6 +1,5 @@
 #include <algorithm>
 #include <string>
-#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -50,37 +49,17 @@ absl::Status CheckSettings(const Message& request) {
   return violations.ToStatus();
 }
 
-// Ends the call with its response's one queue.
-template <typename Response, typename Call>
-Done<FoundQueue> ReplyWithQueue(Call call) {
-  return [call = std::move(call)](
-             const absl::StatusOr<FoundQueue>& found) mutable {
-    if (!found.ok()) return call->Reply(found.status());
-    Response response;
-    ToMessage(*found, call->broker().account(), response.mutable_queue());
-    call->Reply(std::move(response));
-  };
+template <typename Response>
+Response QueueResponse(const FoundQueue& found, const Account& account) {
+  Response response;
+  ToMessage(found, account, response.mutable_queue());
+  return response;
 }
 
-// Goes on with the ARN of the queue that the request names.
-template <typename Call, typename Run>
-void WithArn(Call call, absl::Duration timeout, Run run) {
-  QueueOperations& queues = call->broker().queues();
-  const std::string name = call->request().queue();
-  using Request = std::decay_t<decltype(call->request())>;
-  constexpr bool kIsFrequent =
-      std::is_same_v<Request, v1::ReceiveQueueRecordsRequest> ||
-      std::is_same_v<Request, v1::SettleQueueRecordsRequest>;
-  WithOutletArn(queues, name, std::move(call), timeout, std::move(run),
-                kIsFrequent);
-}
-
-void OnCreateQueue(
-    UnaryCallPtr<v1::CreateQueueRequest, v1::CreateQueueResponse> call,
-    absl::Duration timeout) {
-  const v1::CreateQueueRequest& request = call->request();
-  const absl::Status checked = CheckSettings(request);
-  if (!checked.ok()) return call->Reply(checked);
+Task<absl::StatusOr<v1::CreateQueueResponse>> OnCreateQueue(
+    Broker& broker, const v1::CreateQueueRequest& request,
+    RequestContext context) {
+  CO_RETURN_IF_ERROR(CheckSettings(request));
   CreateQueueRequest create;
   create.name = request.queue_name();
   create.stream.name = request.stream_name();
@@ -94,110 +73,80 @@ void OnCreateQueue(
                                        ? request.max_receive_count()
                                        : kQueueReceivesDefault);
   create.tags = Tags(request.tags().begin(), request.tags().end());
-  QueueOperations& queues = call->broker().queues();
-  queues.Create(create, timeout,
-                ReplyWithQueue<v1::CreateQueueResponse>(std::move(call)));
+  CO_ASSIGN_OR_RETURN(const FoundQueue queue, co_await broker.queues().Create(
+                                                  std::move(create), context));
+  co_return QueueResponse<v1::CreateQueueResponse>(queue, broker.account());
 }
 
-void OnUpdateQueue(
-    UnaryCallPtr<v1::UpdateQueueRequest, v1::UpdateQueueResponse> call,
-    absl::Duration timeout) {
-  const absl::Status checked = CheckSettings(call->request());
-  if (!checked.ok()) return call->Reply(checked);
-  WithArn(std::move(call), timeout,
-          [](auto found, const std::string& arn, absl::Duration left) {
-            const v1::UpdateQueueRequest& request = found->request();
-            UpdateQueueRequest update;
-            update.arn = arn;
-            if (request.has_visibility_timeout_seconds())
-              update.visibility_timeout_s =
-                  request.visibility_timeout_seconds();
-            if (request.has_max_receive_count())
-              update.receives_max = request.max_receive_count();
-            QueueOperations& queues = found->broker().queues();
-            queues.Update(
-                update, left,
-                ReplyWithQueue<v1::UpdateQueueResponse>(std::move(found)));
-          });
+Task<absl::StatusOr<v1::UpdateQueueResponse>> OnUpdateQueue(
+    Broker& broker, const v1::UpdateQueueRequest& request,
+    RequestContext context) {
+  CO_RETURN_IF_ERROR(CheckSettings(request));
+  CO_ASSIGN_OR_RETURN(const std::string arn, co_await broker.queues().FindArn(
+                                                 request.queue(), context));
+  UpdateQueueRequest update;
+  update.arn = arn;
+  if (request.has_visibility_timeout_seconds())
+    update.visibility_timeout_s = request.visibility_timeout_seconds();
+  if (request.has_max_receive_count())
+    update.receives_max = request.max_receive_count();
+  CO_ASSIGN_OR_RETURN(const FoundQueue queue,
+                      co_await broker.queues().Update(update, context));
+  co_return QueueResponse<v1::UpdateQueueResponse>(queue, broker.account());
 }
 
-void OnDeleteQueue(
-    UnaryCallPtr<v1::DeleteQueueRequest, v1::DeleteQueueResponse> call,
-    absl::Duration timeout) {
-  WithArn(std::move(call), timeout,
-          [](auto found, const std::string& arn, absl::Duration left) {
-            QueueOperations& queues = found->broker().queues();
-            queues.Delete(
-                arn, left,
-                ReplyWithNothing<v1::DeleteQueueResponse>(std::move(found)));
-          });
+Task<absl::Status> OnDeleteQueue(Broker& broker,
+                                 const v1::DeleteQueueRequest& request,
+                                 RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const std::string arn, co_await broker.queues().FindArn(
+                                                 request.queue(), context));
+  co_return co_await broker.queues().Delete(arn, context);
 }
 
-using DescribeQueueCall =
-    UnaryCallPtr<v1::DescribeQueueRequest, v1::DescribeQueueResponse>;
-
-// A queue can be described while it has no owner, so a backlog that cannot be
-// measured does not fail the call.
-void ReplyWithBacklog(DescribeQueueCall call, const FoundQueue& queue,
-                      absl::Duration timeout) {
-  v1::DescribeQueueResponse response;
-  ToMessage(queue, call->broker().account(), response.mutable_queue());
-  const std::string arn = response.queue().queue_arn();
-  QueueOperations& queues = call->broker().queues();
-  queues.MeasureBacklog(
-      arn, std::min(timeout / 2, kBacklogTimeout),
-      [call = std::move(call), response = std::move(response)](
-          const absl::StatusOr<v1::MeasuredBacklog>& measured) mutable {
-        if (!measured.ok()) {
-          response.set_backlog_error(std::string(measured.status().message()));
-          return call->Reply(response);
-        }
-        v1::QueueBacklog& backlog = *response.mutable_backlog();
-        backlog.set_waiting_records(measured->waiting());
-        backlog.set_waiting_is_lower_bound(measured->is_lower_bound());
-        backlog.set_in_flight_records(measured->in_flight());
-        backlog.set_dead_letter_records(measured->dead());
-        backlog.set_oldest_record_age_millis(measured->oldest_age_ms());
-        backlog.set_missed_records(measured->missed());
-        call->Reply(response);
-      });
+void ToMessage(const v1::MeasuredBacklog& measured, v1::QueueBacklog* message) {
+  message->set_waiting_records(measured.waiting());
+  message->set_waiting_is_lower_bound(measured.is_lower_bound());
+  message->set_in_flight_records(measured.in_flight());
+  message->set_dead_letter_records(measured.dead());
+  message->set_oldest_record_age_millis(measured.oldest_age_ms());
+  message->set_missed_records(measured.missed());
 }
 
-void OnDescribeQueue(DescribeQueueCall call, absl::Duration timeout) {
-  WithArn(std::move(call), timeout,
-          [](auto found, const std::string& arn, absl::Duration left) {
-            QueueOperations& queues = found->broker().queues();
-            if (!found->request().include_backlog()) {
-              return queues.Describe(
-                  arn, left,
-                  ReplyWithQueue<v1::DescribeQueueResponse>(std::move(found)));
-            }
-            queues.Describe(
-                arn, left,
-                [found = std::move(found),
-                 left](const absl::StatusOr<FoundQueue>& queue) mutable {
-                  if (!queue.ok()) return found->Reply(queue.status());
-                  ReplyWithBacklog(std::move(found), *queue, left);
-                });
-          });
+Task<absl::StatusOr<v1::DescribeQueueResponse>> OnDescribeQueue(
+    Broker& broker, const v1::DescribeQueueRequest& request,
+    RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const std::string arn, co_await broker.queues().FindArn(
+                                                 request.queue(), context));
+  CO_ASSIGN_OR_RETURN(const FoundQueue queue,
+                      co_await broker.queues().Describe(arn, context));
+  auto response =
+      QueueResponse<v1::DescribeQueueResponse>(queue, broker.account());
+  if (!request.include_backlog()) co_return response;
+  // A queue can be described while it has no owner, so a backlog that cannot be
+  // measured does not fail the call.
+  const absl::Duration timeout =
+      std::min(context.TimeLeft() / 2, kBacklogTimeout);
+  const absl::StatusOr<v1::MeasuredBacklog> measured =
+      co_await broker.queues().MeasureBacklog(response.queue().queue_arn(),
+                                              context.Within(timeout));
+  if (measured.ok()) {
+    ToMessage(*measured, response.mutable_backlog());
+  } else {
+    response.set_backlog_error(std::string(measured.status().message()));
+  }
+  co_return response;
 }
 
-void OnListQueues(
-    UnaryCallPtr<v1::ListQueuesRequest, v1::ListQueuesResponse> call,
-    absl::Duration timeout) {
-  const ListOutletsRequest list = ListRequestOf(call->request());
-  QueueOperations& queues = call->broker().queues();
-  queues.List(
-      list, timeout,
-      [call = std::move(call)](
-          const absl::StatusOr<ListOutletsResponse<Queue>>& found) mutable {
-        if (!found.ok()) return call->Reply(found.status());
-        v1::ListQueuesResponse response;
-        for (const FoundQueue& queue : found->outlets)
-          ToMessage(queue, call->broker().account(), response.add_queues());
-        response.set_next_token(found->next_token);
-        call->Reply(response);
-      });
+Task<absl::StatusOr<v1::ListQueuesResponse>> OnListQueues(
+    Broker& broker, const v1::ListQueuesRequest& request,
+    RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const auto found, co_await broker.queues().List(
+                                            ListRequestOf(request), context));
+  v1::ListQueuesResponse response;
+  for (const FoundQueue& queue : found.outlets)
+    ToMessage(queue, broker.account(), response.add_queues());
+  response.set_next_token(found.next_token);
+  co_return response;
 }
 
 void ToMessage(QueueRecord& received, v1::QueueRecord* message) {
@@ -214,88 +163,64 @@ void ToMessage(QueueRecord& received, v1::QueueRecord* message) {
 }
 
 template <bool kDead>
-void OnReceive(UnaryCallPtr<v1::ReceiveQueueRecordsRequest,
-                            v1::ReceiveQueueRecordsResponse>
-                   call,
-               absl::Duration timeout) {
+Task<absl::StatusOr<v1::ReceiveQueueRecordsResponse>> OnReceive(
+    Broker& broker, const v1::ReceiveQueueRecordsRequest& request,
+    const grpc::ServerContextBase& grpc_context, RequestContext context) {
   Violations violations;
-  violations.CheckRange("limit", call->request().limit(), 0, kQueueBatchMax);
-  violations.CheckRange("waitTimeSeconds", call->request().wait_time_seconds(),
-                        0, kQueueWaitSecondsMax);
-  absl::Status checked = violations.ToStatus();
-  checked.Update(CheckSettings(call->request()));
-  if (!checked.ok()) return call->Reply(checked);
-  WithArn(std::move(call), timeout,
-          [](auto found, const std::string& arn, absl::Duration /*left*/) {
-            const v1::ReceiveQueueRecordsRequest& request = found->request();
-            ReceiveRequest receive;
-            receive.arn = arn;
-            receive.dead = kDead;
-            receive.limit = static_cast<int32_t>(request.limit());
-            receive.wait = absl::Seconds(request.wait_time_seconds());
-            if (request.has_visibility_timeout_seconds())
-              receive.visibility_timeout_s =
-                  request.visibility_timeout_seconds();
-            QueueOperations& queues = found->broker().queues();
-            queues.Receive(
-                receive,
-                [found = std::move(found), arn](
-                    absl::StatusOr<std::vector<QueueRecord>> records) mutable {
-                  if (!records.ok()) return found->Reply(records.status());
-                  if (found->IsCancelled())
-                    found->broker().queues().GiveBack(arn, kDead, *records);
-                  v1::ReceiveQueueRecordsResponse response;
-                  for (QueueRecord& record : *records)
-                    ToMessage(record, response.add_records());
-                  response.set_replication_group(
-                      found->broker().queues().GroupOf(arn).value());
-                  found->Reply(std::move(response));
-                });
-          });
+  violations.CheckRange("limit", request.limit(), 0, kQueueBatchMax);
+  violations.CheckRange("waitTimeSeconds", request.wait_time_seconds(), 0,
+                        kQueueWaitSecondsMax);
+  CO_RETURN_IF_ERROR(violations.ToStatus());
+  CO_RETURN_IF_ERROR(CheckSettings(request));
+  QueueOperations& queues = broker.queues();
+  CO_ASSIGN_OR_RETURN(const std::string arn,
+                      co_await queues.FindKnownArn(request.queue(), context));
+  ReceiveRequest receive;
+  receive.arn = arn;
+  receive.dead = kDead;
+  receive.limit = static_cast<int32_t>(request.limit());
+  receive.wait = absl::Seconds(request.wait_time_seconds());
+  if (request.has_visibility_timeout_seconds())
+    receive.visibility_timeout_s = request.visibility_timeout_seconds();
+  CO_ASSIGN_OR_RETURN(std::vector<QueueRecord> records,
+                      co_await queues.Receive(receive));
+  if (grpc_context.IsCancelled()) queues.GiveBack(arn, kDead, records);
+  v1::ReceiveQueueRecordsResponse response;
+  for (QueueRecord& record : records) ToMessage(record, response.add_records());
+  response.set_replication_group(queues.GroupOf(arn).value());
+  co_return response;
 }
 
 template <v1::DeliveriesCall::Kind kKind, bool kDead>
-void OnSettle(
-    UnaryCallPtr<v1::SettleQueueRecordsRequest, v1::SettleQueueRecordsResponse>
-        call,
-    absl::Duration timeout) {
+Task<absl::StatusOr<v1::SettleQueueRecordsResponse>> OnSettle(
+    Broker& broker, const v1::SettleQueueRecordsRequest& request,
+    RequestContext context) {
   Violations violations;
-  violations.CheckRange("receiptHandles",
-                        call->request().receipt_handles_size(), 1,
+  violations.CheckRange("receiptHandles", request.receipt_handles_size(), 1,
                         kQueueBatchMax);
-  absl::Status checked = violations.ToStatus();
-  checked.Update(CheckSettings(call->request()));
-  if (!checked.ok()) return call->Reply(checked);
-  WithArn(std::move(call), timeout,
-          [](auto found, const std::string& arn, absl::Duration left) {
-            const v1::SettleQueueRecordsRequest& request = found->request();
-            DeliveriesRequest settle;
-            settle.arn = arn;
-            settle.kind = kKind;
-            settle.dead = kDead;
-            for (const std::string& handle : request.receipt_handles())
-              settle.entries.push_back(
-                  {handle, request.visibility_timeout_seconds()});
-            QueueOperations& queues = found->broker().queues();
-            queues.Settle(
-                settle, left,
-                [found = std::move(found)](
-                    const absl::StatusOr<std::vector<absl::Status>>&
-                        outcomes) mutable {
-                  if (!outcomes.ok()) return found->Reply(outcomes.status());
-                  v1::SettleQueueRecordsResponse response;
-                  for (size_t i = 0; i < outcomes->size(); ++i) {
-                    const absl::Status& outcome = (*outcomes)[i];
-                    if (outcome.ok()) continue;
-                    v1::FailedReceipt& failed = *response.add_failed();
-                    failed.set_receipt_handle(
-                        found->request().receipt_handles(static_cast<int>(i)));
-                    failed.set_error_code(ErrorNameOf(outcome));
-                    failed.set_error_message(std::string(outcome.message()));
-                  }
-                  found->Reply(std::move(response));
-                });
-          });
+  CO_RETURN_IF_ERROR(violations.ToStatus());
+  CO_RETURN_IF_ERROR(CheckSettings(request));
+  QueueOperations& queues = broker.queues();
+  CO_ASSIGN_OR_RETURN(const std::string arn,
+                      co_await queues.FindKnownArn(request.queue(), context));
+  DeliveriesRequest settle;
+  settle.arn = arn;
+  settle.kind = kKind;
+  settle.dead = kDead;
+  for (const std::string& handle : request.receipt_handles())
+    settle.entries.push_back({handle, request.visibility_timeout_seconds()});
+  CO_ASSIGN_OR_RETURN(const std::vector<absl::Status> outcomes,
+                      co_await queues.Settle(std::move(settle), context));
+  v1::SettleQueueRecordsResponse response;
+  for (size_t i = 0; i < outcomes.size(); ++i) {
+    const absl::Status& outcome = outcomes[i];
+    if (outcome.ok()) continue;
+    v1::FailedReceipt& failed = *response.add_failed();
+    failed.set_receipt_handle(request.receipt_handles(static_cast<int>(i)));
+    failed.set_error_code(ErrorNameOf(outcome));
+    failed.set_error_message(std::string(outcome.message()));
+  }
+  co_return response;
 }
 
 }  // namespace

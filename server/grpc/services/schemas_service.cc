@@ -1,5 +1,4 @@
 #include <string>
-#include <utility>
 
 #include "server/base/api/request_id.h"
 #include "server/grpc/calls/api_services.h"
@@ -29,102 +28,74 @@ absl::Status ToMessage(const SchemaTable& table,
   return absl::OkStatus();
 }
 
-// Ends a call with the version that `find` finds in the table.
-template <typename Response, typename Call, typename Find>
-Done<SchemaTable> ReplyWithVersion(Call call, Find find) {
-  return [call = std::move(call),
-          find = std::move(find)](const absl::StatusOr<SchemaTable>& table) {
-    if (!table.ok()) return call->Reply(table.status());
-    const absl::StatusOr<FoundRow<v1::SchemaVersionRow>> found = find(*table);
-    if (!found.ok()) return call->Reply(found.status());
-    Response response;
-    const absl::Status made =
-        ToMessage(*table, *found, response.mutable_version());
-    if (!made.ok()) return call->Reply(made);
-    call->Reply(std::move(response));
-  };
+template <typename Response>
+absl::StatusOr<Response> VersionResponse(
+    const SchemaTable& table,
+    const absl::StatusOr<FoundRow<v1::SchemaVersionRow>>& found) {
+  if (!found.ok()) return found.status();
+  Response response;
+  RETURN_IF_ERROR(ToMessage(table, *found, response.mutable_version()));
+  return response;
 }
 
-// The same for one without a message of interest.
-template <typename Response, typename Call>
-Done<SchemaTable> ReplyDone(Call call) {
-  return [call = std::move(call)](const absl::StatusOr<SchemaTable>& table) {
-    if (!table.ok()) return call->Reply(table.status());
-    call->Reply(Response());
-  };
+NewVersion NewVersionOf(const std::string& definition, const Broker& broker) {
+  return {std::string(RequestId::Random().text()), definition,
+          broker.clock()->WallNow()};
 }
 
-template <typename Call>
-SchemaRegistry RegistryOf(const Call& call) {
-  return SchemaRegistry(&call->broker().tables());
-}
-
-template <typename Call>
-NewVersion VersionOf(const Call& call) {
-  return {std::string(RequestId::Random().text()),
-          call->request().schema_definition(),
-          call->broker().clock()->WallNow()};
-}
-
-void OnCreateSchema(
-    UnaryCallPtr<v1::CreateSchemaRequest, v1::CreateSchemaResponse> call,
-    absl::Duration timeout) {
-  const v1::CreateSchemaRequest& request = call->request();
+Task<absl::StatusOr<v1::CreateSchemaResponse>> OnCreateSchema(
+    Broker& broker, const v1::CreateSchemaRequest& request,
+    RequestContext context) {
   v1::SchemaRow row;
   row.set_data_format(request.data_format());
   row.set_compatibility(
       request.compatibility().empty() ? "BACKWARD" : request.compatibility());
   row.set_description(request.description());
   const SchemaId id = SchemaIdOf(request);
-  const NewVersion first = VersionOf(call);
-  const SchemaRegistry registry = RegistryOf(call);
-  registry.Change(
-      [=](const SchemaTable& table) {
-        return CreateSchema(table, id, row, first);
-      },
-      timeout,
-      ReplyWithVersion<v1::CreateSchemaResponse>(
-          std::move(call), [id = first.version_id](const SchemaTable& table) {
-            return table.FindVersion(id);
-          }));
-}
-
-void OnRegisterSchemaVersion(UnaryCallPtr<v1::RegisterSchemaVersionRequest,
-                                          v1::RegisterSchemaVersionResponse>
-                                 call,
-                             absl::Duration timeout) {
-  const SchemaId id = SchemaIdOf(call->request());
-  const NewVersion version = VersionOf(call);
-  const SchemaRegistry registry = RegistryOf(call);
-  registry.Change(
-      [=](const SchemaTable& table) {
-        return RegisterVersion(table, id, version);
-      },
-      timeout,
-      ReplyWithVersion<v1::RegisterSchemaVersionResponse>(
-          std::move(call), [=](const SchemaTable& table) {
-            return table.FindDefinition(id, version.definition);
-          }));
-}
-
-void OnGetSchemaVersion(
-    UnaryCallPtr<v1::GetSchemaVersionRequest, v1::GetSchemaVersionResponse>
-        call,
-    absl::Duration timeout) {
-  const v1::GetSchemaVersionRequest request = call->request();
-  const auto find = [request](const SchemaTable& table)
-      -> absl::StatusOr<FoundRow<v1::SchemaVersionRow>> {
-    if (!request.schema_version_id().empty())
-      return table.FindVersion(request.schema_version_id());
-    const SchemaId id = SchemaIdOf(request);
-    ASSIGN_OR_RETURN(const auto schema, table.FindSchema(id));
-    return table.FindVersion(id, request.version_number() == 0
-                                     ? schema.row.latest_version()
-                                     : request.version_number());
+  const NewVersion first = NewVersionOf(request.schema_definition(), broker);
+  const auto plan = [=](const SchemaTable& table) {
+    return CreateSchema(table, id, row, first);
   };
-  const SchemaRegistry registry = RegistryOf(call);
-  registry.Read(timeout, ReplyWithVersion<v1::GetSchemaVersionResponse>(
-                             std::move(call), find));
+  const SchemaRegistry registry(&broker.tables());
+  CO_ASSIGN_OR_RETURN(const SchemaTable changed,
+                      co_await registry.Change(plan, context));
+  co_return VersionResponse<v1::CreateSchemaResponse>(
+      changed, changed.FindVersion(first.version_id));
+}
+
+Task<absl::StatusOr<v1::RegisterSchemaVersionResponse>> OnRegisterSchemaVersion(
+    Broker& broker, const v1::RegisterSchemaVersionRequest& request,
+    RequestContext context) {
+  const SchemaId id = SchemaIdOf(request);
+  const NewVersion version = NewVersionOf(request.schema_definition(), broker);
+  const auto plan = [=](const SchemaTable& table) {
+    return RegisterVersion(table, id, version);
+  };
+  const SchemaRegistry registry(&broker.tables());
+  CO_ASSIGN_OR_RETURN(const SchemaTable changed,
+                      co_await registry.Change(plan, context));
+  co_return VersionResponse<v1::RegisterSchemaVersionResponse>(
+      changed, changed.FindDefinition(id, version.definition));
+}
+
+absl::StatusOr<FoundRow<v1::SchemaVersionRow>> FindRequestedVersion(
+    const SchemaTable& table, const v1::GetSchemaVersionRequest& request) {
+  if (!request.schema_version_id().empty())
+    return table.FindVersion(request.schema_version_id());
+  const SchemaId id = SchemaIdOf(request);
+  ASSIGN_OR_RETURN(const auto schema, table.FindSchema(id));
+  return table.FindVersion(id, request.version_number() == 0
+                                   ? schema.row.latest_version()
+                                   : request.version_number());
+}
+
+Task<absl::StatusOr<v1::GetSchemaVersionResponse>> OnGetSchemaVersion(
+    Broker& broker, const v1::GetSchemaVersionRequest& request,
+    RequestContext context) {
+  const SchemaRegistry registry(&broker.tables());
+  CO_ASSIGN_OR_RETURN(const SchemaTable table, co_await registry.Read(context));
+  co_return VersionResponse<v1::GetSchemaVersionResponse>(
+      table, FindRequestedVersion(table, request));
 }
 
 void ToMessage(const FoundRow<v1::SchemaRow>& row, v1::Schema* schema) {
@@ -139,53 +110,52 @@ void ToMessage(const FoundRow<v1::SchemaRow>& row, v1::Schema* schema) {
               schema->mutable_created());
 }
 
-void OnListSchemas(
-    UnaryCallPtr<v1::ListSchemasRequest, v1::ListSchemasResponse> call,
-    absl::Duration timeout) {
-  const SchemaRegistry registry = RegistryOf(call);
-  registry.Read(timeout, [call = std::move(call)](
-                             const absl::StatusOr<SchemaTable>& table) {
-    if (!table.ok()) return call->Reply(table.status());
-    const v1::ListSchemasRequest& request = call->request();
-    v1::ListSchemasResponse response;
-    for (const auto& row :
-         table->List<v1::SchemaRow>(SchemaPrefix(request.registry_name()),
-                                    request.next_token(), kSchemasOfPage)) {
-      ToMessage(row, response.add_schemas());
-      response.set_next_token(row.key);
-    }
-    if (response.schemas_size() < static_cast<int>(kSchemasOfPage))
-      response.clear_next_token();
-    call->Reply(response);
-  });
+Task<absl::StatusOr<v1::ListSchemasResponse>> OnListSchemas(
+    Broker& broker, const v1::ListSchemasRequest& request,
+    RequestContext context) {
+  const SchemaRegistry registry(&broker.tables());
+  CO_ASSIGN_OR_RETURN(const SchemaTable table, co_await registry.Read(context));
+  v1::ListSchemasResponse response;
+  for (const auto& row :
+       table.List<v1::SchemaRow>(SchemaPrefix(request.registry_name()),
+                                 request.next_token(), kSchemasOfPage)) {
+    ToMessage(row, response.add_schemas());
+    response.set_next_token(row.key);
+  }
+  if (response.schemas_size() < static_cast<int>(kSchemasOfPage))
+    response.clear_next_token();
+  co_return response;
 }
 
-void OnUpdateSchema(
-    UnaryCallPtr<v1::UpdateSchemaRequest, v1::UpdateSchemaResponse> call,
-    absl::Duration timeout) {
-  const v1::UpdateSchemaRequest& request = call->request();
+Task<absl::Status> OnUpdateSchema(Broker& broker,
+                                  const v1::UpdateSchemaRequest& request,
+                                  RequestContext context) {
   SchemaUpdate update;
   if (request.has_compatibility())
     update.compatibility = request.compatibility();
   if (request.has_description()) update.description = request.description();
   const SchemaId id = SchemaIdOf(request);
-  const absl::Time now = call->broker().clock()->WallNow();
-  const SchemaRegistry registry = RegistryOf(call);
-  registry.Change(
-      [=](const SchemaTable& table) {
-        return UpdateSchema(table, id, update, now);
-      },
-      timeout, ReplyDone<v1::UpdateSchemaResponse>(std::move(call)));
+  const absl::Time now = broker.clock()->WallNow();
+  const auto plan = [=](const SchemaTable& table) {
+    return UpdateSchema(table, id, update, now);
+  };
+  const SchemaRegistry registry(&broker.tables());
+  const absl::StatusOr<SchemaTable> changed =
+      co_await registry.Change(plan, context);
+  co_return changed.status();
 }
 
-void OnDeleteSchema(
-    UnaryCallPtr<v1::DeleteSchemaRequest, v1::DeleteSchemaResponse> call,
-    absl::Duration timeout) {
-  const SchemaId id = SchemaIdOf(call->request());
-  const SchemaRegistry registry = RegistryOf(call);
-  registry.Change(
-      [=](const SchemaTable& table) { return DeleteSchema(table, id); },
-      timeout, ReplyDone<v1::DeleteSchemaResponse>(std::move(call)));
+Task<absl::Status> OnDeleteSchema(Broker& broker,
+                                  const v1::DeleteSchemaRequest& request,
+                                  RequestContext context) {
+  const SchemaId id = SchemaIdOf(request);
+  const auto plan = [=](const SchemaTable& table) {
+    return DeleteSchema(table, id);
+  };
+  const SchemaRegistry registry(&broker.tables());
+  const absl::StatusOr<SchemaTable> changed =
+      co_await registry.Change(plan, context);
+  co_return changed.status();
 }
 
 }  // namespace

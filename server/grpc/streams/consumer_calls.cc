@@ -28,73 +28,61 @@ ConsumerAddress ConsumerOf(const Message& message) {
 
 }  // namespace
 
-void OnRegisterStreamConsumer(UnaryCallPtr<v1::RegisterStreamConsumerRequest,
-                                           v1::RegisterStreamConsumerResponse>
-                                  call,
-                              absl::Duration timeout) {
-  const v1::RegisterStreamConsumerRequest& message = call->request();
-  call->broker().consumers().Register(
-      {AddressOf(message), message.consumer_name(), TagsOf(message)}, timeout,
-      [call = std::move(call)](absl::StatusOr<FoundConsumer> made) {
-        if (!made.ok()) return call->Reply(made.status());
-        // What clients wait for in a loop begins with CREATING
-        // (docs/reference/grpc-api.md#consumer); the first they ask
-        // is told ACTIVE.
-        v1::RegisterStreamConsumerResponse response;
-        SetCommon(*made, call->broker().account(), v1::Consumer::CREATING,
-                  response.mutable_consumer());
-        call->Reply(std::move(response));
-      });
+Task<absl::StatusOr<v1::RegisterStreamConsumerResponse>>
+OnRegisterStreamConsumer(Broker& broker,
+                         const v1::RegisterStreamConsumerRequest& message,
+                         RequestContext context) {
+  RegisterConsumerRequest request{AddressOf(message), message.consumer_name(),
+                                  TagsOf(message)};
+  CO_ASSIGN_OR_RETURN(
+      const FoundConsumer made,
+      co_await broker.consumers().Register(std::move(request), context));
+  // What clients wait for in a loop begins with CREATING
+  // (docs/reference/grpc-api.md#consumer); the first they ask is told ACTIVE.
+  v1::RegisterStreamConsumerResponse response;
+  SetCommon(made, broker.account(), v1::Consumer::CREATING,
+            response.mutable_consumer());
+  co_return response;
 }
 
-void OnDeregisterStreamConsumer(
-    UnaryCallPtr<v1::DeregisterStreamConsumerRequest,
-                 v1::DeregisterStreamConsumerResponse>
-        call,
-    absl::Duration timeout) {
-  const v1::DeregisterStreamConsumerRequest& message = call->request();
-  call->broker().consumers().Deregister(ConsumerOf(message), timeout,
-                                        Acknowledge(std::move(call)));
+Task<absl::Status> OnDeregisterStreamConsumer(
+    Broker& broker, const v1::DeregisterStreamConsumerRequest& message,
+    RequestContext context) {
+  co_return co_await broker.consumers().Deregister(ConsumerOf(message),
+                                                   context);
 }
 
-void OnDescribeStreamConsumer(UnaryCallPtr<v1::DescribeStreamConsumerRequest,
-                                           v1::DescribeStreamConsumerResponse>
-                                  call,
-                              absl::Duration timeout) {
-  const v1::DescribeStreamConsumerRequest& message = call->request();
-  call->broker().consumers().Describe(
-      ConsumerOf(message), timeout,
-      [call = std::move(call)](absl::StatusOr<FoundConsumer> found) {
-        if (!found.ok()) return call->Reply(found.status());
-        const Account& account = call->broker().account();
-        v1::DescribeStreamConsumerResponse response;
-        v1::ConsumerDescription& description =
-            *response.mutable_consumer_description();
-        SetCommon(*found, account, v1::Consumer::ACTIVE, &description);
-        description.set_stream_arn(StreamArn(account, found->stream_name));
-        call->Reply(std::move(response));
-      });
+Task<absl::StatusOr<v1::DescribeStreamConsumerResponse>>
+OnDescribeStreamConsumer(Broker& broker,
+                         const v1::DescribeStreamConsumerRequest& message,
+                         RequestContext context) {
+  CO_ASSIGN_OR_RETURN(
+      const FoundConsumer found,
+      co_await broker.consumers().Describe(ConsumerOf(message), context));
+  const Account& account = broker.account();
+  v1::DescribeStreamConsumerResponse response;
+  v1::ConsumerDescription& description =
+      *response.mutable_consumer_description();
+  SetCommon(found, account, v1::Consumer::ACTIVE, &description);
+  description.set_stream_arn(StreamArn(account, found.stream_name));
+  co_return response;
 }
 
-void OnListStreamConsumers(UnaryCallPtr<v1::ListStreamConsumersRequest,
-                                        v1::ListStreamConsumersResponse>
-                               call,
-                           absl::Duration timeout) {
-  const v1::ListStreamConsumersRequest& message = call->request();
-  call->broker().consumers().List(
-      {AddressOf(message), message.next_token(), message.max_results(),
-       CreationOf(message)},
-      timeout,
-      [call = std::move(call)](absl::StatusOr<ListConsumersResponse> found) {
-        if (!found.ok()) return call->Reply(found.status());
-        v1::ListStreamConsumersResponse response;
-        for (const FoundConsumer& consumer : found->consumers) {
-          SetCommon(consumer, call->broker().account(), v1::Consumer::ACTIVE,
-                    response.add_consumers());
-        }
-        response.set_next_token(found->next_token);
-        call->Reply(std::move(response));
-      });
+Task<absl::StatusOr<v1::ListStreamConsumersResponse>> OnListStreamConsumers(
+    Broker& broker, const v1::ListStreamConsumersRequest& message,
+    RequestContext context) {
+  const ListConsumersRequest request{AddressOf(message), message.next_token(),
+                                     message.max_results(),
+                                     CreationOf(message)};
+  CO_ASSIGN_OR_RETURN(const ListConsumersResponse found,
+                      co_await broker.consumers().List(request, context));
+  v1::ListStreamConsumersResponse response;
+  for (const FoundConsumer& consumer : found.consumers) {
+    SetCommon(consumer, broker.account(), v1::Consumer::ACTIVE,
+              response.add_consumers());
+  }
+  response.set_next_token(found.next_token);
+  co_return response;
 }
 
 }  // namespace trireme

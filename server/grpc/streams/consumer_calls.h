@@ -3,29 +3,29 @@
 #ifndef TRIREME_SERVER_GRPC_STREAMS_CONSUMER_CALLS_H_
 #define TRIREME_SERVER_GRPC_STREAMS_CONSUMER_CALLS_H_
 
-#include "absl/time/time.h"
-#include "server/grpc/calls/api_service.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "server/base/api/request_context.h"
+#include "server/base/api/task.h"
+#include "server/broker/broker.h"
 #include "trireme/v1/streams.pb.h"
 
 namespace trireme {
 
-void OnRegisterStreamConsumer(UnaryCallPtr<v1::RegisterStreamConsumerRequest,
-                                           v1::RegisterStreamConsumerResponse>
-                                  call,
-                              absl::Duration timeout);
-void OnDeregisterStreamConsumer(
-    UnaryCallPtr<v1::DeregisterStreamConsumerRequest,
-                 v1::DeregisterStreamConsumerResponse>
-        call,
-    absl::Duration timeout);
-void OnDescribeStreamConsumer(UnaryCallPtr<v1::DescribeStreamConsumerRequest,
-                                           v1::DescribeStreamConsumerResponse>
-                                  call,
-                              absl::Duration timeout);
-void OnListStreamConsumers(UnaryCallPtr<v1::ListStreamConsumersRequest,
-                                        v1::ListStreamConsumersResponse>
-                               call,
-                           absl::Duration timeout);
+Task<absl::StatusOr<v1::RegisterStreamConsumerResponse>>
+OnRegisterStreamConsumer(Broker& broker,
+                         const v1::RegisterStreamConsumerRequest& message,
+                         RequestContext context);
+Task<absl::Status> OnDeregisterStreamConsumer(
+    Broker& broker, const v1::DeregisterStreamConsumerRequest& message,
+    RequestContext context);
+Task<absl::StatusOr<v1::DescribeStreamConsumerResponse>>
+OnDescribeStreamConsumer(Broker& broker,
+                         const v1::DescribeStreamConsumerRequest& message,
+                         RequestContext context);
+Task<absl::StatusOr<v1::ListStreamConsumersResponse>> OnListStreamConsumers(
+    Broker& broker, const v1::ListStreamConsumersRequest& message,
+    RequestContext context);
 
 }  // namespace trireme
 

@@ -236,22 +236,17 @@ void ToMessage(const ResetShardResponse& reset,
 
 // --- calls ---
 
-// Ends a call with what ToMessage makes of the result.
-template <typename Request, typename Response>
-auto Answer(UnaryCallPtr<Request, Response> call) {
-  return [call = std::move(call)](auto result) {
-    if (!result.ok()) return call->Reply(result.status());
-    Response message;
-    ToMessage(*result, &message);
-    call->Reply(std::move(message));
-  };
+template <typename Response, typename Result>
+absl::StatusOr<Response> ToGroupResponse(const absl::StatusOr<Result>& result) {
+  if (!result.ok()) return result.status();
+  Response response;
+  ToMessage(*result, &response);
+  return response;
 }
 
-void OnJoin(
-    UnaryCallPtr<v1::JoinConsumerGroupRequest, v1::JoinConsumerGroupResponse>
-        call,
-    absl::Duration timeout) {
-  const v1::JoinConsumerGroupRequest& message = call->request();
+Task<absl::StatusOr<v1::JoinConsumerGroupResponse>> OnJoin(
+    Broker& broker, const v1::JoinConsumerGroupRequest& message,
+    RequestContext context) {
   const v1::ConsumerGroupSettings& settings = message.settings();
   JoinGroupRequest request{AddressOf(message),
                            message.group_name(),
@@ -263,135 +258,115 @@ void OnJoin(
     request.hand_off_ms = settings.hand_off_timeout_ms();
   }
   request.existing_only = message.existing_only();
-  Broker& broker = call->broker();
-  const GroupJoin join = broker.authorizer().BeginJoin(
-      call->caller(), AccessTargetOf(message, ActsOn::kGroup));
+  Authorizer& authorizer = broker.authorizer();
+  const GroupJoin join = authorizer.BeginJoin(
+      context.caller(), AccessTargetOf(message, ActsOn::kGroup));
   request.user = join.user;
   request.owners_only = join.owners_only;
-  auto answer = [call = std::move(call),
-                 join](const absl::StatusOr<JoinedGroup>& joined) {
-    Authorizer& authorizer = call->broker().authorizer();
-    if (!joined.ok()) {
-      authorizer.EndJoin(call->caller(), join, joined.status());
-      return call->Reply(joined.status());
-    }
-    authorizer.EndJoin(call->caller(), join, joined->worker.group);
-    v1::JoinConsumerGroupResponse response;
-    ToMessage(*joined, &response);
-    response.mutable_worker()->set_worker_id(call->request().worker_id());
-    call->Reply(std::move(response));
-  };
-  broker.consumer_groups().Join(request, timeout, std::move(answer));
+  const absl::StatusOr<JoinedGroup> joined =
+      co_await broker.consumer_groups().Join(std::move(request), context);
+  if (!joined.ok()) {
+    authorizer.EndJoin(context.caller(), join, joined.status());
+    co_return joined.status();
+  }
+  authorizer.EndJoin(context.caller(), join, joined->worker.group);
+  v1::JoinConsumerGroupResponse response;
+  ToMessage(*joined, &response);
+  response.mutable_worker()->set_worker_id(message.worker_id());
+  co_return response;
 }
 
-void OnHeartbeat(UnaryCallPtr<v1::HeartbeatRequest, v1::HeartbeatResponse> call,
-                 absl::Duration timeout) {
-  const v1::HeartbeatRequest& message = call->request();
+Task<absl::StatusOr<v1::HeartbeatResponse>> OnHeartbeat(
+    Broker& broker, const v1::HeartbeatRequest& message,
+    RequestContext context) {
   HeartbeatRequest request{WorkerOf(message.worker()),
                            message.worker().worker_id(),
                            LeasesOf(message.leases()), message.draining()};
-  if (const auto user = call->broker().authorizer().UserOf(call->caller()))
+  if (const auto user = broker.authorizer().UserOf(context.caller()))
     request.user = user->AsGroupUser();
-  call->broker().consumer_groups().Heartbeat(request, timeout,
-                                             Answer(std::move(call)));
+  co_return ToGroupResponse<v1::HeartbeatResponse>(
+      co_await broker.consumer_groups().Heartbeat(std::move(request), context));
 }
 
-void OnCheckpoint(
-    UnaryCallPtr<v1::CheckpointRequest, v1::CheckpointResponse> call,
-    absl::Duration timeout) {
-  const v1::CheckpointRequest& message = call->request();
+Task<absl::StatusOr<v1::CheckpointResponse>> OnCheckpoint(
+    Broker& broker, const v1::CheckpointRequest& message,
+    RequestContext context) {
   std::vector<ShardCheckpoint> checkpoints;
   for (const v1::ShardCheckpoint& one : message.checkpoints()) {
-    absl::StatusOr<ShardCheckpoint> checkpoint = CheckpointOf(one);
-    if (!checkpoint.ok()) return call->Reply(checkpoint.status());
-    checkpoints.push_back(*checkpoint);
+    CO_ASSIGN_OR_RETURN(const ShardCheckpoint checkpoint, CheckpointOf(one));
+    checkpoints.push_back(checkpoint);
   }
-  call->broker().consumer_groups().Checkpoint(WorkerOf(message.worker()),
-                                              checkpoints, timeout,
-                                              Answer(std::move(call)));
+  co_return ToGroupResponse<v1::CheckpointResponse>(
+      co_await broker.consumer_groups().Checkpoint(
+          WorkerOf(message.worker()), std::move(checkpoints), context));
 }
 
-void OnRelease(
-    UnaryCallPtr<v1::ReleaseLeasesRequest, v1::ReleaseLeasesResponse> call,
-    absl::Duration timeout) {
-  const v1::ReleaseLeasesRequest& message = call->request();
-  call->broker().consumer_groups().Release(WorkerOf(message.worker()),
-                                           LeasesOf(message.leases()), timeout,
-                                           Answer(std::move(call)));
+Task<absl::StatusOr<v1::ReleaseLeasesResponse>> OnRelease(
+    Broker& broker, const v1::ReleaseLeasesRequest& message,
+    RequestContext context) {
+  co_return ToGroupResponse<v1::ReleaseLeasesResponse>(
+      co_await broker.consumer_groups().Release(
+          WorkerOf(message.worker()), LeasesOf(message.leases()), context));
 }
 
-void OnLeave(
-    UnaryCallPtr<v1::LeaveConsumerGroupRequest, v1::LeaveConsumerGroupResponse>
-        call,
-    absl::Duration timeout) {
-  const WorkerHandle worker = WorkerOf(call->request().worker());
-  call->broker().consumer_groups().Leave(worker, timeout,
-                                         Acknowledge(std::move(call)));
+Task<absl::Status> OnLeave(Broker& broker,
+                           const v1::LeaveConsumerGroupRequest& message,
+                           RequestContext context) {
+  co_return co_await broker.consumer_groups().Leave(WorkerOf(message.worker()),
+                                                    context);
 }
 
-void OnAssign(
-    UnaryCallPtr<v1::AssignLeasesRequest, v1::AssignLeasesResponse> call,
-    absl::Duration timeout) {
-  const v1::AssignLeasesRequest& message = call->request();
+Task<absl::Status> OnAssign(Broker& broker,
+                            const v1::AssignLeasesRequest& message,
+                            RequestContext context) {
   std::vector<LeaseAssignment> assignments;
   for (const v1::LeaseAssignment& one : message.assignments()) {
     assignments.push_back({one.shard_id(), one.worker_id()});
   }
-  call->broker().consumer_groups().Assign(
-      GroupOf(message), assignments, timeout, Acknowledge(std::move(call)));
+  co_return co_await broker.consumer_groups().Assign(
+      GroupOf(message), std::move(assignments), context);
 }
 
-void OnList(
-    UnaryCallPtr<v1::ListConsumerGroupsRequest, v1::ListConsumerGroupsResponse>
-        call,
-    absl::Duration timeout) {
-  const StreamAddress stream = AddressOf(call->request());
-  call->broker().consumer_groups().List(stream, timeout,
-                                        Answer(std::move(call)));
+Task<absl::StatusOr<v1::ListConsumerGroupsResponse>> OnList(
+    Broker& broker, const v1::ListConsumerGroupsRequest& message,
+    RequestContext context) {
+  co_return ToGroupResponse<v1::ListConsumerGroupsResponse>(
+      co_await broker.consumer_groups().List(AddressOf(message), context));
 }
 
-void OnDescribe(UnaryCallPtr<v1::DescribeConsumerGroupRequest,
-                             v1::DescribeConsumerGroupResponse>
-                    call,
-                absl::Duration timeout) {
-  const v1::DescribeConsumerGroupRequest& message = call->request();
-  call->broker().consumer_groups().Describe(
-      {GroupOf(message), message.max_results(), message.next_token()}, timeout,
-      Answer(std::move(call)));
+Task<absl::StatusOr<v1::DescribeConsumerGroupResponse>> OnDescribe(
+    Broker& broker, const v1::DescribeConsumerGroupRequest& message,
+    RequestContext context) {
+  const DescribeGroupRequest request{GroupOf(message), message.max_results(),
+                                     message.next_token()};
+  co_return ToGroupResponse<v1::DescribeConsumerGroupResponse>(
+      co_await broker.consumer_groups().Describe(request, context));
 }
 
-void OnReset(
-    UnaryCallPtr<v1::ResetConsumerGroupRequest, v1::ResetConsumerGroupResponse>
-        call,
-    absl::Duration timeout) {
-  const v1::ResetConsumerGroupRequest& message = call->request();
-  call->broker().consumer_groups().Reset(
-      GroupOf(message), FromMessage(message.starting_position()), timeout,
-      Acknowledge(std::move(call)));
+Task<absl::Status> OnReset(Broker& broker,
+                           const v1::ResetConsumerGroupRequest& message,
+                           RequestContext context) {
+  co_return co_await broker.consumer_groups().Reset(
+      GroupOf(message), FromMessage(message.starting_position()), context);
 }
 
-void OnResetShard(UnaryCallPtr<v1::ResetConsumerGroupShardRequest,
-                               v1::ResetConsumerGroupShardResponse>
-                      call,
-                  absl::Duration timeout) {
-  const v1::ResetConsumerGroupShardRequest& message = call->request();
+Task<absl::StatusOr<v1::ResetConsumerGroupShardResponse>> OnResetShard(
+    Broker& broker, const v1::ResetConsumerGroupShardRequest& message,
+    RequestContext context) {
   ResetShardRequest request{GroupOf(message), message.shard_id(),
                             FromMessage(message.starting_position()),
                             std::nullopt, message.include_children()};
   if (message.has_sub_sequence_number()) {
     request.sub_sequence = message.sub_sequence_number();
   }
-  call->broker().consumer_groups().ResetShard(request, timeout,
-                                              Answer(std::move(call)));
+  co_return ToGroupResponse<v1::ResetConsumerGroupShardResponse>(
+      co_await broker.consumer_groups().ResetShard(request, context));
 }
 
-void OnDelete(UnaryCallPtr<v1::DeleteConsumerGroupRequest,
-                           v1::DeleteConsumerGroupResponse>
-                  call,
-              absl::Duration timeout) {
-  const ConsumerGroupAddress group = GroupOf(call->request());
-  call->broker().consumer_groups().Delete(group, timeout,
-                                          Acknowledge(std::move(call)));
+Task<absl::Status> OnDelete(Broker& broker,
+                            const v1::DeleteConsumerGroupRequest& message,
+                            RequestContext context) {
+  co_return co_await broker.consumer_groups().Delete(GroupOf(message), context);
 }
 
 }  // namespace

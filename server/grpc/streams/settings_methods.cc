@@ -1,6 +1,7 @@
 // The methods of the Streams service that read and change settings: the
 // messages of proto/trireme/v1/settings.proto.
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -23,52 +24,28 @@ namespace {
 
 using Commitment = v1::MinimumThroughputBillingCommitment;
 
-template <typename Request>
-MonitoringRequest MonitoringOf(const Request& message, bool enable) {
-  return {AddressOf(message),
-          {message.shard_level_metrics().begin(),
-           message.shard_level_metrics().end()},
-          enable};
-}
-
-template <typename Response>
-Response ToMonitoring(const MonitoringResponse& changed,
-                      const Account& account) {
+template <typename Request, typename Response>
+Task<absl::StatusOr<Response>> OnMonitoring(Broker& broker,
+                                            const Request& message,
+                                            RequestContext context) {
+  const MonitoringRequest request{
+      AddressOf(message),
+      {message.shard_level_metrics().begin(),
+       message.shard_level_metrics().end()},
+      /*enable=*/std::is_same_v<Request, v1::EnableEnhancedMonitoringRequest>};
+  CO_ASSIGN_OR_RETURN(
+      const MonitoringResponse changed,
+      co_await broker.settings().ChangeEnhancedMonitoring(request, context));
   Response response;
   response.set_stream_name(changed.stream->name);
-  response.set_stream_arn(StreamArn(account, changed.stream->name));
+  response.set_stream_arn(StreamArn(broker.account(), changed.stream->name));
   for (const absl::string_view name : changed.before.Names()) {
     response.add_current_shard_level_metrics(std::string(name));
   }
   for (const absl::string_view name : changed.after.Names()) {
     response.add_desired_shard_level_metrics(std::string(name));
   }
-  return response;
-}
-
-template <typename Request, typename Response>
-void OnMonitoring(UnaryCallPtr<Request, Response> call, absl::Duration timeout,
-                  bool enable) {
-  const Request& message = call->request();
-  call->broker().settings().ChangeEnhancedMonitoring(
-      MonitoringOf(message, enable), timeout,
-      RespondWith(std::move(call), ToMonitoring<Response>));
-}
-
-void OnEnableEnhancedMonitoring(
-    UnaryCallPtr<v1::EnableEnhancedMonitoringRequest,
-                 v1::EnableEnhancedMonitoringResponse>
-        call,
-    absl::Duration timeout) {
-  OnMonitoring(std::move(call), timeout, /*enable=*/true);
-}
-
-void OnDisableEnhancedMonitoring(
-    UnaryCallPtr<v1::DisableEnhancedMonitoringRequest,
-                 v1::DisableEnhancedMonitoringResponse>
-        call,
-    absl::Duration timeout) {
-  OnMonitoring(std::move(call), timeout, /*enable=*/false);
+  co_return response;
 }
 
 template <typename Request>
@@ -81,120 +58,89 @@ absl::StatusOr<EncryptionRequest> EncryptionOf(const Request& message) {
                            message.key_id()};
 }
 
-void OnStartStreamEncryption(UnaryCallPtr<v1::StartStreamEncryptionRequest,
-                                          v1::StartStreamEncryptionResponse>
-                                 call,
-                             absl::Duration timeout) {
-  auto request = EncryptionOf(call->request());
-  if (!request.ok()) return call->Reply(request.status());
-  if (call->request().has_compress())
-    request->compresses = call->request().compress();
-  call->broker().settings().StartStreamEncryption(*request, timeout,
-                                                  Acknowledge(std::move(call)));
+Task<absl::Status> OnStartStreamEncryption(
+    Broker& broker, const v1::StartStreamEncryptionRequest& message,
+    RequestContext context) {
+  CO_ASSIGN_OR_RETURN(EncryptionRequest request, EncryptionOf(message));
+  if (message.has_compress()) request.compresses = message.compress();
+  co_return co_await broker.settings().StartStreamEncryption(request, context);
 }
 
-void OnStopStreamEncryption(UnaryCallPtr<v1::StopStreamEncryptionRequest,
-                                         v1::StopStreamEncryptionResponse>
-                                call,
-                            absl::Duration timeout) {
-  const auto request = EncryptionOf(call->request());
-  if (!request.ok()) return call->Reply(request.status());
-  call->broker().settings().StopStreamEncryption(*request, timeout,
-                                                 Acknowledge(std::move(call)));
+Task<absl::Status> OnStopStreamEncryption(
+    Broker& broker, const v1::StopStreamEncryptionRequest& message,
+    RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const EncryptionRequest request, EncryptionOf(message));
+  co_return co_await broker.settings().StopStreamEncryption(request, context);
 }
 
-void OnUpdateStreamMode(
-    UnaryCallPtr<v1::UpdateStreamModeRequest, v1::UpdateStreamModeResponse>
-        call,
-    absl::Duration timeout) {
-  const v1::UpdateStreamModeRequest& message = call->request();
-  const absl::StatusOr<StreamMode> mode = ModeOf(message.stream_mode_details());
-  if (!mode.ok()) return call->Reply(mode.status());
-  UpdateStreamModeRequest request{AddressOf(message), *mode};
+Task<absl::Status> OnUpdateStreamMode(
+    Broker& broker, const v1::UpdateStreamModeRequest& message,
+    RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const StreamMode mode,
+                      ModeOf(message.stream_mode_details()));
+  UpdateStreamModeRequest request{AddressOf(message), mode};
   if (message.has_warm_throughput_mibps()) {
     request.warm_mibps = message.warm_throughput_mibps();
   }
-  call->broker().capacity().UpdateStreamMode(request, timeout,
-                                             Acknowledge(std::move(call)));
+  co_return co_await broker.capacity().UpdateStreamMode(request, context);
 }
 
-v1::UpdateStreamWarmThroughputResponse ToWarm(
-    const UpdateWarmThroughputResponse& update, const Account& account) {
+Task<absl::StatusOr<v1::UpdateStreamWarmThroughputResponse>>
+OnUpdateStreamWarmThroughput(
+    Broker& broker, const v1::UpdateStreamWarmThroughputRequest& message,
+    RequestContext context) {
+  const UpdateWarmThroughputRequest request{AddressOf(message),
+                                            message.warm_throughput_mibps()};
+  CO_ASSIGN_OR_RETURN(
+      const UpdateWarmThroughputResponse update,
+      co_await broker.capacity().UpdateWarmThroughput(request, context));
   v1::UpdateStreamWarmThroughputResponse response;
   response.set_stream_name(update.stream->name);
-  response.set_stream_arn(StreamArn(account, update.stream->name));
+  response.set_stream_arn(StreamArn(broker.account(), update.stream->name));
   trireme::ToMessage(update.warm, response.mutable_warm_throughput());
-  return response;
+  co_return response;
 }
 
-void OnUpdateStreamWarmThroughput(
-    UnaryCallPtr<v1::UpdateStreamWarmThroughputRequest,
-                 v1::UpdateStreamWarmThroughputResponse>
-        call,
-    absl::Duration timeout) {
-  const v1::UpdateStreamWarmThroughputRequest& message = call->request();
-  call->broker().capacity().UpdateWarmThroughput(
-      {AddressOf(message), message.warm_throughput_mibps()}, timeout,
-      RespondWith(std::move(call), ToWarm));
+Task<absl::Status> OnUpdateStreamRecordDistributionStrategy(
+    Broker& broker,
+    const v1::UpdateStreamRecordDistributionStrategyRequest& message,
+    RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const RecordDistribution distribution,
+                      DistributionOf(message.record_distribution_strategy()));
+  const UpdateRecordDistributionRequest request{AddressOf(message),
+                                                distribution};
+  co_return co_await broker.capacity().UpdateRecordDistribution(request,
+                                                                context);
 }
 
-void OnUpdateStreamRecordDistributionStrategy(
-    UnaryCallPtr<v1::UpdateStreamRecordDistributionStrategyRequest,
-                 v1::UpdateStreamRecordDistributionStrategyResponse>
-        call,
-    absl::Duration timeout) {
-  const v1::UpdateStreamRecordDistributionStrategyRequest& message =
-      call->request();
-  const absl::StatusOr<RecordDistribution> distribution =
-      DistributionOf(message.record_distribution_strategy());
-  if (!distribution.ok()) return call->Reply(distribution.status());
-  call->broker().capacity().UpdateRecordDistribution(
-      {AddressOf(message), *distribution}, timeout,
-      Acknowledge(std::move(call)));
+Task<absl::StatusOr<v1::PutResourcePolicyResponse>> OnPutResourcePolicy(
+    Broker& broker, const v1::PutResourcePolicyRequest& message,
+    RequestContext context) {
+  const PutPolicyRequest request{AddressOf(message), message.policy()};
+  CO_RETURN_IF_ERROR(co_await broker.resources().PutPolicy(request, context));
+  v1::PutResourcePolicyResponse response;
+  for (std::string& warning : broker.authorizer().ResourcePolicyWarnings(
+           AddressOf(message), message.policy()))
+    response.add_warnings(std::move(warning));
+  co_return response;
 }
 
-void OnPutResourcePolicy(
-    UnaryCallPtr<v1::PutResourcePolicyRequest, v1::PutResourcePolicyResponse>
-        call,
-    absl::Duration timeout) {
-  const v1::PutResourcePolicyRequest& message = call->request();
-  Broker& broker = call->broker();
-  broker.resources().PutPolicy(
-      {AddressOf(message), message.policy()}, timeout,
-      [call = std::move(call)](const absl::Status& put) {
-        if (!put.ok()) return call->Reply(put);
-        v1::PutResourcePolicyResponse response;
-        for (std::string& warning :
-             call->broker().authorizer().ResourcePolicyWarnings(
-                 AddressOf(call->request()), call->request().policy()))
-          response.add_warnings(std::move(warning));
-        call->Reply(std::move(response));
-      });
-}
-
-v1::GetResourcePolicyResponse ToPolicy(const std::string& policy,
-                                       const Account& /*account*/) {
+Task<absl::StatusOr<v1::GetResourcePolicyResponse>> OnGetResourcePolicy(
+    Broker& broker, const v1::GetResourcePolicyRequest& message,
+    RequestContext context) {
+  CO_ASSIGN_OR_RETURN(
+      const std::string policy,
+      co_await broker.resources().GetPolicy(AddressOf(message), context));
   v1::GetResourcePolicyResponse response;
   response.set_policy(policy);
-  return response;
+  co_return response;
 }
 
-void OnGetResourcePolicy(
-    UnaryCallPtr<v1::GetResourcePolicyRequest, v1::GetResourcePolicyResponse>
-        call,
-    absl::Duration timeout) {
-  const v1::GetResourcePolicyRequest& message = call->request();
-  call->broker().resources().GetPolicy(AddressOf(message), timeout,
-                                       RespondWith(std::move(call), ToPolicy));
-}
-
-void OnDeleteResourcePolicy(UnaryCallPtr<v1::DeleteResourcePolicyRequest,
-                                         v1::DeleteResourcePolicyResponse>
-                                call,
-                            absl::Duration timeout) {
-  const v1::DeleteResourcePolicyRequest& message = call->request();
-  call->broker().resources().DeletePolicy(AddressOf(message), timeout,
-                                          Acknowledge(std::move(call)));
+Task<absl::Status> OnDeleteResourcePolicy(
+    Broker& broker, const v1::DeleteResourcePolicyRequest& message,
+    RequestContext context) {
+  co_return co_await broker.resources().DeletePolicy(AddressOf(message),
+                                                     context);
 }
 
 Commitment::Status ToMessage(CommitmentStatus status) {
@@ -210,8 +156,7 @@ Commitment::Status ToMessage(CommitmentStatus status) {
 }
 
 template <typename Response>
-Response ToAccount(const AccountSettings& settings,
-                   const Account& /*account*/) {
+Response ToAccount(const AccountSettings& settings) {
   const BillingCommitment& commitment = settings.commitment;
   Response response;
   Commitment& message =
@@ -230,63 +175,56 @@ Response ToAccount(const AccountSettings& settings,
   return response;
 }
 
-void OnDescribeAccountSettings(UnaryCallPtr<v1::DescribeAccountSettingsRequest,
-                                            v1::DescribeAccountSettingsResponse>
-                                   call,
-                               absl::Duration timeout) {
-  call->broker().account_settings().Describe(
-      timeout, RespondWith(std::move(call),
-                           ToAccount<v1::DescribeAccountSettingsResponse>));
+Task<absl::StatusOr<v1::DescribeAccountSettingsResponse>>
+OnDescribeAccountSettings(Broker& broker,
+                          const v1::DescribeAccountSettingsRequest& /*message*/,
+                          RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const AccountSettings settings,
+                      co_await broker.account_settings().Describe(context));
+  co_return ToAccount<v1::DescribeAccountSettingsResponse>(settings);
 }
 
-void OnUpdateAccountSettings(UnaryCallPtr<v1::UpdateAccountSettingsRequest,
-                                          v1::UpdateAccountSettingsResponse>
-                                 call,
-                             absl::Duration timeout) {
+Task<absl::StatusOr<v1::UpdateAccountSettingsResponse>> OnUpdateAccountSettings(
+    Broker& broker, const v1::UpdateAccountSettingsRequest& message,
+    RequestContext context) {
   const Commitment::Status status =
-      call->request().minimum_throughput_billing_commitment().status();
+      message.minimum_throughput_billing_commitment().status();
   if (status != Commitment::ENABLED && status != Commitment::DISABLED) {
-    return call->Reply(BadEnum("minimumThroughputBillingCommitment.status",
-                               status, {"ENABLED", "DISABLED"}));
+    co_return BadEnum("minimumThroughputBillingCommitment.status", status,
+                      {"ENABLED", "DISABLED"});
   }
-  call->broker().account_settings().Update(
-      {status == Commitment::ENABLED}, timeout,
-      RespondWith(std::move(call),
-                  ToAccount<v1::UpdateAccountSettingsResponse>));
+  const UpdateAccountRequest request{status == Commitment::ENABLED};
+  CO_ASSIGN_OR_RETURN(
+      const AccountSettings settings,
+      co_await broker.account_settings().Update(request, context));
+  co_return ToAccount<v1::UpdateAccountSettingsResponse>(settings);
 }
 
-void OnUpdateStreamRetention(UnaryCallPtr<v1::UpdateStreamRetentionRequest,
-                                          v1::UpdateStreamRetentionResponse>
-                                 call,
-                             absl::Duration timeout) {
-  const v1::UpdateStreamRetentionRequest& message = call->request();
+Task<absl::Status> OnUpdateStreamRetention(
+    Broker& broker, const v1::UpdateStreamRetentionRequest& message,
+    RequestContext context) {
   UpdateRetentionRequest request{AddressOf(message)};
   if (message.has_period_seconds())
     request.period = absl::Seconds(message.period_seconds());
   if (message.has_size_limit_bytes())
     request.size_limit_bytes = message.size_limit_bytes();
   if (!v1::SizeLimitAction_IsValid(message.when_full()))
-    return call->Reply(BadEnum("whenFull", message.when_full(),
-                               {"DROP_OLDEST", "REJECT_PUTS"}));
+    co_return BadEnum("whenFull", message.when_full(),
+                      {"DROP_OLDEST", "REJECT_PUTS"});
   if (message.when_full() != v1::SIZE_LIMIT_ACTION_UNSPECIFIED)
     request.rejects_when_full = message.when_full() == v1::REJECT_PUTS;
-  RetentionOperations& retention = call->broker().retention();
-  retention.Update(request, timeout, Acknowledge(std::move(call)));
+  co_return co_await broker.retention().Update(request, context);
 }
 
-void OnTrimStream(
-    UnaryCallPtr<v1::TrimStreamRequest, v1::TrimStreamResponse> call,
-    absl::Duration timeout) {
-  const TrimStreamRequest request{AddressOf(call->request()),
-                                  TimeOf(call->request().before())};
-  RetentionOperations& retention = call->broker().retention();
-  retention.Trim(
-      request, timeout,
-      RespondWith(std::move(call), [](absl::Time before, const Account&) {
-        v1::TrimStreamResponse response;
-        ToTimestamp(before, response.mutable_trimmed_before());
-        return response;
-      }));
+Task<absl::StatusOr<v1::TrimStreamResponse>> OnTrimStream(
+    Broker& broker, const v1::TrimStreamRequest& message,
+    RequestContext context) {
+  const TrimStreamRequest request{AddressOf(message), TimeOf(message.before())};
+  CO_ASSIGN_OR_RETURN(const absl::Time before,
+                      co_await broker.retention().Trim(request, context));
+  v1::TrimStreamResponse response;
+  ToTimestamp(before, response.mutable_trimmed_before());
+  co_return response;
 }
 
 }  // namespace
@@ -294,8 +232,12 @@ void OnTrimStream(
 void StreamsService::ServeSettings() {
   Serve("UpdateStreamRetention", OnUpdateStreamRetention);
   Serve("TrimStream", OnTrimStream);
-  Serve("EnableEnhancedMonitoring", OnEnableEnhancedMonitoring);
-  Serve("DisableEnhancedMonitoring", OnDisableEnhancedMonitoring);
+  Serve("EnableEnhancedMonitoring",
+        OnMonitoring<v1::EnableEnhancedMonitoringRequest,
+                     v1::EnableEnhancedMonitoringResponse>);
+  Serve("DisableEnhancedMonitoring",
+        OnMonitoring<v1::DisableEnhancedMonitoringRequest,
+                     v1::DisableEnhancedMonitoringResponse>);
   Serve("StartStreamEncryption", OnStartStreamEncryption);
   Serve("StopStreamEncryption", OnStopStreamEncryption);
   Serve("UpdateStreamMode", OnUpdateStreamMode);

@@ -126,8 +126,7 @@ v1::ListStreamsResponse ToResponse(const ListStreamsResponse& found,
   return response;
 }
 
-v1::ListShardsResponse ToResponse(const ListShardsResponse& found,
-                                  const Account& /*account*/) {
+v1::ListShardsResponse ToResponse(const ListShardsResponse& found) {
   v1::ListShardsResponse response;
   for (const Shard* shard : found.shards) {
     ToMessage(*shard, response.add_shards());
@@ -162,8 +161,7 @@ ShardFilter FilterOf(const v1::ListShardsRequest& message) {
   return result;
 }
 
-v1::DescribeLimitsResponse ToResponse(const DescribeLimitsResponse& limits,
-                                      const Account& /*account*/) {
+v1::DescribeLimitsResponse ToResponse(const DescribeLimitsResponse& limits) {
   v1::DescribeLimitsResponse response;
   response.set_shard_limit(static_cast<int64_t>(limits.shard_limit));
   response.set_open_shard_count(static_cast<int64_t>(limits.open_shard_count));
@@ -185,15 +183,6 @@ Response TagsResponse(const Tags& tags) {
   return response;
 }
 
-// A callback that ends `call` with what ToResponse makes.
-template <typename Call>
-auto Respond(Call call) {
-  return RespondWith(std::move(call),
-                     [](const auto& found, const Account& account) {
-                       return ToResponse(found, account);
-                     });
-}
-
 template <typename Message>
 absl::Status ReadModes(const Message& message, CreateStreamRequest* request) {
   if (message.stream_mode_details().stream_mode() !=
@@ -213,48 +202,41 @@ absl::Status ReadModes(const Message& message, CreateStreamRequest* request) {
 
 // Encryption has an RPC of its own, because a node of release 0.4 would ignore
 // a new field and create the stream without it.
-template <typename Request, typename Response>
-void OnCreateStream(UnaryCallPtr<Request, Response> call,
-                    absl::Duration timeout) {
-  const Request& message = call->request();
+template <typename Request>
+Task<absl::Status> OnCreateStream(Broker& broker, const Request& message,
+                                  RequestContext context) {
   CreateStreamRequest request{message.stream_name(), message.shard_count(),
                               message.max_record_size_in_kib(),
                               TagsOf(message)};
-  if (absl::Status modes = ReadModes(message, &request); !modes.ok()) {
-    return call->Reply(modes);
-  }
+  CO_RETURN_IF_ERROR(ReadModes(message, &request));
   request.encrypts = std::is_same_v<Request, v1::CreateEncryptedStreamRequest>;
-  Authorizer& authorizer = call->broker().authorizer();
+  Authorizer& authorizer = broker.authorizer();
   if (request.encrypts && !authorizer.IsOpenToAll()) {
-    const absl::Status allowed = authorizer.Check(
-        call->caller(), DeclaredOperation("kinesis:StartStreamEncryption"),
-        AccessTargetOf(message, ActsOn::kStream));
-    if (!allowed.ok()) return call->Reply(allowed);
+    CO_RETURN_IF_ERROR(authorizer.Check(
+        context.caller(), DeclaredOperation("kinesis:StartStreamEncryption"),
+        AccessTargetOf(message, ActsOn::kStream)));
   }
-  call->broker().streams().CreateStream(request, timeout,
-                                        Acknowledge(std::move(call)));
+  co_return co_await broker.streams().CreateStream(std::move(request), context);
 }
 
-void OnDeleteStream(
-    UnaryCallPtr<v1::DeleteStreamRequest, v1::DeleteStreamResponse> call,
-    absl::Duration timeout) {
-  const v1::DeleteStreamRequest& message = call->request();
-  call->broker().streams().DeleteStream(
-      {AddressOf(message), message.enforce_consumer_deletion()}, timeout,
-      Acknowledge(std::move(call)));
+Task<absl::Status> OnDeleteStream(Broker& broker,
+                                  const v1::DeleteStreamRequest& message,
+                                  RequestContext context) {
+  const DeleteStreamRequest request{AddressOf(message),
+                                    message.enforce_consumer_deletion()};
+  co_return co_await broker.streams().DeleteStream(request, context);
 }
 
-void OnDescribeStream(
-    UnaryCallPtr<v1::DescribeStreamRequest, v1::DescribeStreamResponse> call,
-    absl::Duration timeout) {
-  const v1::DescribeStreamRequest& message = call->request();
-  call->broker().streams().DescribeStream(
-      {AddressOf(message), message.limit(), message.exclusive_start_shard_id()},
-      timeout, Respond(std::move(call)));
+Task<absl::StatusOr<v1::DescribeStreamResponse>> OnDescribeStream(
+    Broker& broker, const v1::DescribeStreamRequest& message,
+    RequestContext context) {
+  const DescribeStreamRequest request{AddressOf(message), message.limit(),
+                                      message.exclusive_start_shard_id()};
+  CO_ASSIGN_OR_RETURN(
+      const DescribeStreamResponse found,
+      co_await broker.streams().DescribeStream(request, context));
+  co_return ToResponse(found, broker.account());
 }
-
-using ListStreamsCall =
-    UnaryCallPtr<v1::ListStreamsRequest, v1::ListStreamsResponse>;
 
 // Usage needs the permission that guards the same figures on the operations
 // port. A user without it gets the plain list, so no denial is audited.
@@ -268,36 +250,22 @@ void SetSizes(const StreamUsage& usage, Summary* summary) {
   if (usage.disk_bytes) summary->set_disk_bytes(*usage.disk_bytes);
 }
 
-using SummaryCall = UnaryCallPtr<v1::DescribeStreamSummaryRequest,
-                                 v1::DescribeStreamSummaryResponse>;
-
-void ReplyWithSummary(SummaryCall call, const StreamPtr& stream,
-                      absl::Duration timeout) {
-  Broker& broker = call->broker();
+Task<absl::StatusOr<v1::DescribeStreamSummaryResponse>> OnDescribeStreamSummary(
+    Broker& broker, const v1::DescribeStreamSummaryRequest& message,
+    RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const StreamPtr stream,
+                      co_await broker.streams().DescribeStreamSummary(
+                          AddressOf(message), context));
   v1::DescribeStreamSummaryResponse response =
       ToResponse(stream, broker.account());
-  if (!call->request().include_usage() ||
-      !MayReadUsage(broker.authorizer(), call->caller()))
-    return call->Reply(std::move(response));
-  broker.usage().Measure(
-      {stream}, timeout,
-      [call = std::move(call), response = std::move(response)](
-          const std::vector<StreamUsage>& usages) mutable {
-        SetSizes(usages.front(), response.mutable_stream_description_summary());
-        call->Reply(std::move(response));
-      });
-}
-
-void OnDescribeStreamSummary(SummaryCall call, absl::Duration timeout) {
-  const StreamAddress address = AddressOf(call->request());
-  StreamOperations& streams = call->broker().streams();
-  streams.DescribeStreamSummary(
-      address, timeout,
-      [call = std::move(call),
-       timeout](const absl::StatusOr<StreamPtr>& found) mutable {
-        if (!found.ok()) return call->Reply(found.status());
-        ReplyWithSummary(std::move(call), *found, timeout);
-      });
+  if (!message.include_usage() ||
+      !MayReadUsage(broker.authorizer(), context.caller()))
+    co_return response;
+  const std::vector<StreamPtr> streams = {stream};
+  const std::vector<StreamUsage> usages =
+      co_await broker.usage().Measure(streams, context);
+  SetSizes(usages.front(), response.mutable_stream_description_summary());
+  co_return response;
 }
 
 void SetUsage(const StreamUsage& usage, v1::StreamSummary* summary) {
@@ -307,129 +275,109 @@ void SetUsage(const StreamUsage& usage, v1::StreamSummary* summary) {
   summary->set_write_records_per_second(usage.write_rate->records);
 }
 
-void ReplyWithStreams(ListStreamsCall call, const ListStreamsResponse& found,
-                      absl::Duration timeout) {
-  Broker& broker = call->broker();
+Task<absl::StatusOr<v1::ListStreamsResponse>> OnListStreams(
+    Broker& broker, const v1::ListStreamsRequest& message,
+    RequestContext context) {
+  const ListStreamsRequest request{message.limit(),
+                                   message.exclusive_start_stream_name(),
+                                   message.next_token()};
+  CO_ASSIGN_OR_RETURN(const ListStreamsResponse found,
+                      co_await broker.streams().ListStreams(request, context));
   v1::ListStreamsResponse response = ToResponse(found, broker.account());
-  if (!call->request().include_usage() || found.streams.empty() ||
-      !MayReadUsage(broker.authorizer(), call->caller())) {
-    return call->Reply(std::move(response));
-  }
-  broker.usage().Measure(
-      found.streams, timeout,
-      [call = std::move(call), response = std::move(response)](
-          const std::vector<StreamUsage>& usages) mutable {
-        int next = 0;
-        for (const StreamUsage& usage : usages) {
-          SetUsage(usage, response.mutable_stream_summaries(next++));
-        }
-        call->Reply(std::move(response));
-      });
+  if (!message.include_usage() || found.streams.empty() ||
+      !MayReadUsage(broker.authorizer(), context.caller()))
+    co_return response;
+  const std::vector<StreamUsage> usages =
+      co_await broker.usage().Measure(found.streams, context);
+  int next = 0;
+  for (const StreamUsage& usage : usages)
+    SetUsage(usage, response.mutable_stream_summaries(next++));
+  co_return response;
 }
 
-void OnListStreams(ListStreamsCall call, absl::Duration timeout) {
-  const v1::ListStreamsRequest& message = call->request();
-  Broker& broker = call->broker();
-  broker.streams().ListStreams(
-      {message.limit(), message.exclusive_start_stream_name(),
-       message.next_token()},
-      timeout,
-      [call = std::move(call),
-       timeout](const absl::StatusOr<ListStreamsResponse>& found) mutable {
-        if (!found.ok()) return call->Reply(found.status());
-        ReplyWithStreams(std::move(call), *found, timeout);
-      });
-}
-
-void OnListShards(
-    UnaryCallPtr<v1::ListShardsRequest, v1::ListShardsResponse> call,
-    absl::Duration timeout) {
-  const v1::ListShardsRequest& message = call->request();
+Task<absl::StatusOr<v1::ListShardsResponse>> OnListShards(
+    Broker& broker, const v1::ListShardsRequest& message,
+    RequestContext context) {
   const v1::ShardFilter::Type type = message.shard_filter().type();
   if (!v1::ShardFilter::Type_IsValid(type)) {
     Violations violations;
     violations.AddEnum("shardFilter.type", absl::StrCat(static_cast<int>(type)),
                        kShardFilterTypes);
-    return call->Reply(violations.ToStatus());
+    co_return violations.ToStatus();
   }
-  call->broker().streams().ListShards(
-      {AddressOf(message), message.next_token(), message.max_results(),
-       message.exclusive_start_shard_id(), FilterOf(message),
-       CreationOf(message)},
-      timeout, Respond(std::move(call)));
+  const ListShardsRequest request{
+      AddressOf(message),    message.next_token(),
+      message.max_results(), message.exclusive_start_shard_id(),
+      FilterOf(message),     CreationOf(message)};
+  CO_ASSIGN_OR_RETURN(const ListShardsResponse found,
+                      co_await broker.streams().ListShards(request, context));
+  co_return ToResponse(found);
 }
 
-void OnSplitShard(
-    UnaryCallPtr<v1::SplitShardRequest, v1::SplitShardResponse> call,
-    absl::Duration timeout) {
-  const v1::SplitShardRequest& message = call->request();
-  call->broker().reshards().SplitShard(
-      {AddressOf(message), message.shard_to_split(),
-       message.new_starting_hash_key()},
-      timeout, Acknowledge(std::move(call)));
+Task<absl::Status> OnSplitShard(Broker& broker,
+                                const v1::SplitShardRequest& message,
+                                RequestContext context) {
+  const SplitShardRequest request{AddressOf(message), message.shard_to_split(),
+                                  message.new_starting_hash_key()};
+  co_return co_await broker.reshards().SplitShard(request, context);
 }
 
-void OnMergeShards(
-    UnaryCallPtr<v1::MergeShardsRequest, v1::MergeShardsResponse> call,
-    absl::Duration timeout) {
-  const v1::MergeShardsRequest& message = call->request();
-  call->broker().reshards().MergeShards(
-      {AddressOf(message), message.shard_to_merge(),
-       message.adjacent_shard_to_merge()},
-      timeout, Acknowledge(std::move(call)));
+Task<absl::Status> OnMergeShards(Broker& broker,
+                                 const v1::MergeShardsRequest& message,
+                                 RequestContext context) {
+  const MergeShardsRequest request{AddressOf(message), message.shard_to_merge(),
+                                   message.adjacent_shard_to_merge()};
+  co_return co_await broker.reshards().MergeShards(request, context);
 }
 
-void OnUpdateShardCount(
-    UnaryCallPtr<v1::UpdateShardCountRequest, v1::UpdateShardCountResponse>
-        call,
-    absl::Duration timeout) {
-  const v1::UpdateShardCountRequest& message = call->request();
+Task<absl::StatusOr<v1::UpdateShardCountResponse>> OnUpdateShardCount(
+    Broker& broker, const v1::UpdateShardCountRequest& message,
+    RequestContext context) {
   if (!v1::ScalingType_IsValid(message.scaling_type())) {
     Violations violations;
     violations.AddEnum("scalingType",
                        absl::StrCat(static_cast<int>(message.scaling_type())),
                        kScalingTypes);
-    return call->Reply(violations.ToStatus());
+    co_return violations.ToStatus();
   }
-  call->broker().reshards().UpdateShardCount(
-      {AddressOf(message), message.target_shard_count()}, timeout,
-      Respond(std::move(call)));
+  const UpdateShardCountRequest request{AddressOf(message),
+                                        message.target_shard_count()};
+  CO_ASSIGN_OR_RETURN(
+      const UpdateShardCountResponse update,
+      co_await broker.reshards().UpdateShardCount(request, context));
+  co_return ToResponse(update, broker.account());
 }
 
-void OnUpdateMaxRecordSize(UnaryCallPtr<v1::UpdateMaxRecordSizeRequest,
-                                        v1::UpdateMaxRecordSizeResponse>
-                               call,
-                           absl::Duration timeout) {
-  const v1::UpdateMaxRecordSizeRequest& message = call->request();
-  call->broker().settings().UpdateMaxRecordSize(
-      {AddressOf(message), message.max_record_size_in_kib()}, timeout,
-      Acknowledge(std::move(call)));
+Task<absl::Status> OnUpdateMaxRecordSize(
+    Broker& broker, const v1::UpdateMaxRecordSizeRequest& message,
+    RequestContext context) {
+  const UpdateMaxRecordSizeRequest request{AddressOf(message),
+                                           message.max_record_size_in_kib()};
+  co_return co_await broker.settings().UpdateMaxRecordSize(request, context);
 }
 
-void OnIncreaseStreamRetentionPeriod(
-    UnaryCallPtr<v1::IncreaseStreamRetentionPeriodRequest,
-                 v1::IncreaseStreamRetentionPeriodResponse>
-        call,
-    absl::Duration timeout) {
-  const v1::IncreaseStreamRetentionPeriodRequest& message = call->request();
-  call->broker().retention().Increase(
-      {AddressOf(message), message.retention_period_hours()}, timeout,
-      Acknowledge(std::move(call)));
+Task<absl::Status> OnIncreaseStreamRetentionPeriod(
+    Broker& broker, const v1::IncreaseStreamRetentionPeriodRequest& message,
+    RequestContext context) {
+  const RetentionPeriodRequest request{AddressOf(message),
+                                       message.retention_period_hours()};
+  co_return co_await broker.retention().Increase(request, context);
 }
 
-void OnDecreaseStreamRetentionPeriod(
-    UnaryCallPtr<v1::DecreaseStreamRetentionPeriodRequest,
-                 v1::DecreaseStreamRetentionPeriodResponse>
-        call,
-    absl::Duration timeout) {
-  const v1::DecreaseStreamRetentionPeriodRequest& message = call->request();
-  call->broker().retention().Decrease(
-      {AddressOf(message), message.retention_period_hours()}, timeout,
-      Acknowledge(std::move(call)));
+Task<absl::Status> OnDecreaseStreamRetentionPeriod(
+    Broker& broker, const v1::DecreaseStreamRetentionPeriodRequest& message,
+    RequestContext context) {
+  const RetentionPeriodRequest request{AddressOf(message),
+                                       message.retention_period_hours()};
+  co_return co_await broker.retention().Decrease(request, context);
 }
 
-v1::ListScalingDecisionsResponse ToDecisions(const StreamPtr& stream,
-                                             const Account& /*account*/) {
+Task<absl::StatusOr<v1::ListScalingDecisionsResponse>> OnListScalingDecisions(
+    Broker& broker, const v1::ListScalingDecisionsRequest& message,
+    RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const StreamPtr stream,
+                      co_await broker.streams().DescribeStreamSummary(
+                          AddressOf(message), context));
   v1::ListScalingDecisionsResponse response;
   for (const ScalingDecision& decision : stream->scaling_decisions) {
     v1::ScalingDecision& out = *response.add_scaling_decisions();
@@ -440,100 +388,61 @@ v1::ListScalingDecisionsResponse ToDecisions(const StreamPtr& stream,
     }
     out.set_reason(decision.reason);
   }
-  return response;
+  co_return response;
 }
 
-void OnListScalingDecisions(UnaryCallPtr<v1::ListScalingDecisionsRequest,
-                                         v1::ListScalingDecisionsResponse>
-                                call,
-                            absl::Duration timeout) {
-  const v1::ListScalingDecisionsRequest& message = call->request();
-  call->broker().streams().DescribeStreamSummary(
-      AddressOf(message), timeout, RespondWith(std::move(call), ToDecisions));
+Task<absl::StatusOr<v1::DescribeLimitsResponse>> OnDescribeLimits(
+    Broker& broker, const v1::DescribeLimitsRequest& /*message*/,
+    RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const DescribeLimitsResponse limits,
+                      co_await broker.settings().DescribeLimits(context));
+  co_return ToResponse(limits);
 }
 
-void OnDescribeLimits(
-    UnaryCallPtr<v1::DescribeLimitsRequest, v1::DescribeLimitsResponse> call,
-    absl::Duration timeout) {
-  call->broker().settings().DescribeLimits(timeout, Respond(std::move(call)));
+template <typename Request>
+Task<absl::Status> OnAddTags(Broker& broker, const Request& message,
+                             RequestContext context) {
+  AddTagsRequest request{AddressOf(message), TagsOf(message)};
+  co_return co_await broker.resources().AddTags(std::move(request), context);
 }
 
-void OnAddTagsToStream(
-    UnaryCallPtr<v1::AddTagsToStreamRequest, v1::AddTagsToStreamResponse> call,
-    absl::Duration timeout) {
-  const v1::AddTagsToStreamRequest& message = call->request();
-  call->broker().resources().AddTags({AddressOf(message), TagsOf(message)},
-                                     timeout, Acknowledge(std::move(call)));
+template <typename Request>
+Task<absl::Status> OnRemoveTags(Broker& broker, const Request& message,
+                                RequestContext context) {
+  RemoveTagsRequest request{
+      AddressOf(message),
+      {message.tag_keys().begin(), message.tag_keys().end()}};
+  co_return co_await broker.resources().RemoveTags(std::move(request), context);
 }
 
-void OnTagResource(
-    UnaryCallPtr<v1::TagResourceRequest, v1::TagResourceResponse> call,
-    absl::Duration timeout) {
-  const v1::TagResourceRequest& message = call->request();
-  call->broker().resources().AddTags({AddressOf(message), TagsOf(message)},
-                                     timeout, Acknowledge(std::move(call)));
+Task<absl::StatusOr<v1::ListTagsForStreamResponse>> OnListTagsForStream(
+    Broker& broker, const v1::ListTagsForStreamRequest& message,
+    RequestContext context) {
+  const ListTagsRequest request{
+      AddressOf(message), message.exclusive_start_tag_key(), message.limit()};
+  CO_ASSIGN_OR_RETURN(const ListTagsResponse found,
+                      co_await broker.resources().ListTags(request, context));
+  auto response = TagsResponse<v1::ListTagsForStreamResponse>(found.tags);
+  response.set_has_more_tags(found.has_more_tags);
+  co_return response;
 }
 
-void OnRemoveTagsFromStream(UnaryCallPtr<v1::RemoveTagsFromStreamRequest,
-                                         v1::RemoveTagsFromStreamResponse>
-                                call,
-                            absl::Duration timeout) {
-  const v1::RemoveTagsFromStreamRequest& message = call->request();
-  call->broker().resources().RemoveTags(
-      {AddressOf(message),
-       {message.tag_keys().begin(), message.tag_keys().end()}},
-      timeout, Acknowledge(std::move(call)));
-}
-
-void OnUntagResource(
-    UnaryCallPtr<v1::UntagResourceRequest, v1::UntagResourceResponse> call,
-    absl::Duration timeout) {
-  const v1::UntagResourceRequest& message = call->request();
-  call->broker().resources().RemoveTags(
-      {AddressOf(message),
-       {message.tag_keys().begin(), message.tag_keys().end()}},
-      timeout, Acknowledge(std::move(call)));
-}
-
-void OnListTagsForStream(
-    UnaryCallPtr<v1::ListTagsForStreamRequest, v1::ListTagsForStreamResponse>
-        call,
-    absl::Duration timeout) {
-  const v1::ListTagsForStreamRequest& message = call->request();
-  call->broker().resources().ListTags(
-      {AddressOf(message), message.exclusive_start_tag_key(), message.limit()},
-      timeout,
-      [call = std::move(call)](absl::StatusOr<ListTagsResponse> found) {
-        if (!found.ok()) return call->Reply(found.status());
-        auto response =
-            TagsResponse<v1::ListTagsForStreamResponse>(found->tags);
-        response.set_has_more_tags(found->has_more_tags);
-        call->Reply(std::move(response));
-      });
-}
-
-void OnListTagsForResource(UnaryCallPtr<v1::ListTagsForResourceRequest,
-                                        v1::ListTagsForResourceResponse>
-                               call,
-                           absl::Duration timeout) {
-  const v1::ListTagsForResourceRequest& message = call->request();
-  call->broker().resources().ListTags(
-      {AddressOf(message), "", 0}, timeout,
-      [call = std::move(call)](absl::StatusOr<ListTagsResponse> found) {
-        if (!found.ok()) return call->Reply(found.status());
-        call->Reply(TagsResponse<v1::ListTagsForResourceResponse>(found->tags));
-      });
+Task<absl::StatusOr<v1::ListTagsForResourceResponse>> OnListTagsForResource(
+    Broker& broker, const v1::ListTagsForResourceRequest& message,
+    RequestContext context) {
+  const ListTagsRequest request{AddressOf(message), "", 0};
+  CO_ASSIGN_OR_RETURN(const ListTagsResponse found,
+                      co_await broker.resources().ListTags(request, context));
+  co_return TagsResponse<v1::ListTagsForResourceResponse>(found.tags);
 }
 
 }  // namespace
 
 StreamsService::StreamsService(const ServedBroker* served)
     : ApiService("trireme.v1.Streams", served) {
-  Serve("CreateStream",
-        OnCreateStream<v1::CreateStreamRequest, v1::CreateStreamResponse>);
+  Serve("CreateStream", OnCreateStream<v1::CreateStreamRequest>);
   Serve("CreateEncryptedStream",
-        OnCreateStream<v1::CreateEncryptedStreamRequest,
-                       v1::CreateEncryptedStreamResponse>);
+        OnCreateStream<v1::CreateEncryptedStreamRequest>);
   Serve("DeleteStream", OnDeleteStream);
   Serve("DescribeStream", OnDescribeStream);
   Serve("DescribeStreamSummary", OnDescribeStreamSummary);
@@ -551,11 +460,11 @@ StreamsService::StreamsService(const ServedBroker* served)
   Serve("DeregisterStreamConsumer", OnDeregisterStreamConsumer);
   Serve("DescribeStreamConsumer", OnDescribeStreamConsumer);
   Serve("ListStreamConsumers", OnListStreamConsumers);
-  Serve("AddTagsToStream", OnAddTagsToStream);
-  Serve("RemoveTagsFromStream", OnRemoveTagsFromStream);
+  Serve("AddTagsToStream", OnAddTags<v1::AddTagsToStreamRequest>);
+  Serve("RemoveTagsFromStream", OnRemoveTags<v1::RemoveTagsFromStreamRequest>);
   Serve("ListTagsForStream", OnListTagsForStream);
-  Serve("TagResource", OnTagResource);
-  Serve("UntagResource", OnUntagResource);
+  Serve("TagResource", OnAddTags<v1::TagResourceRequest>);
+  Serve("UntagResource", OnRemoveTags<v1::UntagResourceRequest>);
   Serve("ListTagsForResource", OnListTagsForResource);
   ServeSettings();
 }

@@ -21,8 +21,8 @@ TEST_F(JsonCallsTest, NoCallOutlivesTheServer) {
     std::atomic<bool> has_returned = false;
   };
   const auto events = std::make_shared<Events>();
-  server_->json_calls()->Call(
-      "trireme.v1.Streams/ListStreams", "", {},
+  Start(
+      server_->json_calls()->Call("trireme.v1.Streams/ListStreams", "", {}),
       [events](const JsonCalls::Answer&) {
         events->answered.Notify();
         if (!events->destroyed.WaitForNotificationWithTimeout(

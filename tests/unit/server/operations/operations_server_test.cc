@@ -157,11 +157,7 @@ TEST_F(OperationsServerTest, TellsHowFarReadersWereBehind) {
   join.stream.name = "s";
   join.group_name = "billing";
   join.worker_id = "w";
-  absl::Notification joined;
-  node_.broker.consumer_groups().Join(
-      join, absl::Seconds(10),
-      [&](const absl::StatusOr<JoinedGroup>&) { joined.Notify(); });
-  joined.WaitForNotification();
+  ASSERT_OK(Await(node_.broker.consumer_groups().Join(join, node_.Context())));
   MustPut("12345");
   node_.clock.Advance(absl::Seconds(7));
   history_.Measure(node_.broker.DescribeCluster(),
