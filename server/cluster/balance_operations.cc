@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "server/base/api/replica_tasks.h"
 #include "server/streams/reading/other_cells.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
@@ -23,70 +24,69 @@ double LoadOf(StreamId stream, const Shard& shard,
   return load;
 }
 
+std::map<StreamId, v1::Command> MoveCommandsOf(const BalancePlan& plan) {
+  std::map<StreamId, v1::Command> commands;
+  for (const PlannedMove& move : plan.moves) {
+    const StreamId stream = move.shard.stream;
+    v1::MoveShardsCommand& moves = *commands[stream].mutable_move_shards();
+    moves.set_stream_id(stream.value());
+    v1::ShardMove& moved = *moves.add_moves();
+    moved.set_shard(move.shard.shard.value());
+    moved.set_group(move.to.value());
+  }
+  return commands;
+}
+
 }  // namespace
 
-struct BalanceOperations::Call {
-  BalanceRequest request;
-  absl::Duration deadline;         // Monotonic.
-  std::vector<GroupId> elsewhere;  // Cells that have not told theirs.
-  absl::flat_hash_map<ShardKey, double> loads;  // As WriteMeter's.
-  BalancedGroups balanced;
-  std::map<StreamId, v1::Command> commands;  // Still to be proposed.
-  Done<BalancedGroups> done;
-};
+Task<absl::StatusOr<BalancedGroups>> BalanceOperations::Balance(
+    BalanceRequest request, RequestContext context) {
+  CO_RETURN_IF_ERROR(co_await parts_.router->Refresh(context));
+  CO_ASSIGN_OR_RETURN(const Loads loads, co_await GatherLoads(context));
+  CO_ASSIGN_OR_RETURN(BalancedGroups balanced, Plan(request, loads));
+  if (request.dry_run) co_return balanced;
+  const auto commands = MoveCommandsOf(balanced.plan);
+  for (const auto& [stream, command] : commands) {
+    const ProposalOutcome outcome =
+        co_await ProposeCommand(parts_.replicas, kMetaGroup, command, context);
+    CO_RETURN_IF_ERROR(outcome.status);
+    CO_RETURN_IF_ERROR(co_await AwaitMoves(stream, context));
+  }
+  co_return balanced;
+}
 
-void BalanceOperations::Balance(BalanceRequest request, absl::Duration timeout,
-                                Done<BalancedGroups> done) {
-  auto call = std::make_shared<Call>();
-  call->request = std::move(request);
-  call->deadline = clock_->MonotonicNow() + timeout;
-  call->done = std::move(done);
-  router_->Refresh(timeout, [this, call](const absl::Status& fresh) {
-    if (!fresh.ok()) return call->done(fresh);
-    call->loads = meter_->Loads(absl::ToUnixMillis(clock_->WallNow()));
-    if (remote_ != nullptr) {
-      call->elsewhere =
-          GroupsOfOtherCells(router_->catalog().cells(), *replicas_);
+Task<absl::StatusOr<BalanceOperations::Loads>> BalanceOperations::GatherLoads(
+    RequestContext context) const {
+  Loads loads =
+      parts_.meter->Loads(absl::ToUnixMillis(parts_.clock->WallNow()));
+  if (parts_.remote == nullptr) co_return loads;
+  const std::vector<GroupId> elsewhere =
+      GroupsOfOtherCells(parts_.router->catalog().cells(), *parts_.replicas);
+  for (auto group = elsewhere.rbegin(); group != elsewhere.rend(); ++group) {
+    v1::NodeCall question;
+    question.set_group(group->value());
+    question.set_loads(true);
+    CO_ASSIGN_OR_RETURN(
+        const v1::NodeReply answer,
+        co_await parts_.remote->Ask(std::move(question), context));
+    for (const v1::LogLoad& load : answer.loads()) {
+      loads[{StreamId(load.log().stream()), ShardIndex(load.log().log())}] =
+          load.load();
     }
-    GatherLoads(call);
-  });
-}
-
-void BalanceOperations::GatherLoads(const CallPtr& call) {
-  if (call->elsewhere.empty()) return Begin(call);
-  v1::NodeCall question;
-  question.set_group(call->elsewhere.back().value());
-  call->elsewhere.pop_back();
-  question.set_loads(true);
-  remote_->Ask(question, call->deadline - clock_->MonotonicNow(),
-               [this, call](const absl::StatusOr<v1::NodeReply>& answer) {
-                 if (!answer.ok()) return call->done(answer.status());
-                 for (const v1::LogLoad& load : answer->loads()) {
-                   call->loads[{StreamId(load.log().stream()),
-                                ShardIndex(load.log().log())}] = load.load();
-                 }
-                 GatherLoads(call);
-               });
-}
-
-void BalanceOperations::Begin(const CallPtr& call) {
-  absl::Status planned = Plan(call.get());
-  if (!planned.ok()) return call->done(std::move(planned));
-  if (call->request.dry_run) return call->done(std::move(call->balanced));
-  MoveNext(call);
+  }
+  co_return loads;
 }
 
 // Whether each can be done is said by the catalogue.
 absl::Status BalanceOperations::PlanPlacements(
-    const std::vector<WantedPlacement>& placements,
-    const absl::flat_hash_map<ShardKey, double>& loads,
+    const std::vector<WantedPlacement>& placements, const Loads& loads,
     BalancePlan* plan) const {
   for (const WantedPlacement& wanted : placements) {
-    const StreamPtr stream = router_->FindHere(wanted.stream_name);
+    const StreamPtr stream = parts_.router->FindHere(wanted.stream_name);
     if (stream == nullptr)
-      return StreamNotFound(wanted.stream_name, router_->account());
-    ASSIGN_OR_RETURN(const Shard* shard,
-                     FindShard(*stream, wanted.shard_id, router_->account()));
+      return StreamNotFound(wanted.stream_name, parts_.router->account());
+    ASSIGN_OR_RETURN(const Shard* shard, FindShard(*stream, wanted.shard_id,
+                                                   parts_.router->account()));
     plan->moves.push_back({{stream->id, shard->index},
                            shard->group,
                            wanted.group,
@@ -98,9 +98,9 @@ absl::Status BalanceOperations::PlanPlacements(
   return absl::OkStatus();
 }
 
-absl::Status BalanceOperations::Plan(Call* call) const {
-  const absl::flat_hash_map<ShardKey, double>& loads = call->loads;
-  const Catalog& catalog = router_->catalog();
+absl::StatusOr<BalancedGroups> BalanceOperations::Plan(
+    const BalanceRequest& request, const Loads& loads) const {
+  const Catalog& catalog = parts_.router->catalog();
   const Cells cells = catalog.cells();
   std::vector<PlacedLoad> shards;
   for (const StreamPtr& stream : catalog.List("", catalog.stream_count())) {
@@ -115,9 +115,10 @@ absl::Status BalanceOperations::Plan(Call* call) const {
           {{stream->id, shard.index}, shard.group, load, is_resting});
     }
   }
-  BalancePlan& plan = call->balanced.plan;
-  const std::vector<WantedPlacement>& placements = call->request.placements;
-  BalanceRules rules = call->request.rules;
+  BalancedGroups balanced;
+  BalancePlan& plan = balanced.plan;
+  const std::vector<WantedPlacement>& placements = request.placements;
+  BalanceRules rules = request.rules;
   if (placements.empty()) {
     for (uint32_t i = 0; i < catalog.group_count(); ++i) {
       rules.drained.push_back(cells.IsDrained(GroupId(i)));
@@ -136,44 +137,25 @@ absl::Status BalanceOperations::Plan(Call* call) const {
                        "a stream was deleted while its shards were being "
                        "balanced; try again");
     }
-    call->balanced.stream_names[stream] = found->name;
-    v1::MoveShardsCommand& moves =
-        *call->commands[stream].mutable_move_shards();
-    moves.set_stream_id(stream.value());
-    v1::ShardMove& moved = *moves.add_moves();
-    moved.set_shard(move.shard.shard.value());
-    moved.set_group(move.to.value());
+    balanced.stream_names[stream] = found->name;
   }
-  return absl::OkStatus();
+  return balanced;
 }
 
-void BalanceOperations::MoveNext(const CallPtr& call) {
-  if (call->commands.empty()) return call->done(std::move(call->balanced));
-  const auto next = call->commands.extract(call->commands.begin());
-  replicas_->Propose(ProposalOfCommand(
-      kMetaGroup, next.mapped().SerializeAsString(),
-      call->deadline - clock_->MonotonicNow(),
-      [this, call, stream = next.key()](const ProposalOutcome& outcome) {
-        if (!outcome.status.ok()) return call->done(outcome.status);
-        AwaitMoves(call, stream);
-      }));
-}
-
-void BalanceOperations::AwaitMoves(const CallPtr& call, StreamId id) {
-  const absl::Duration left = call->deadline - clock_->MonotonicNow();
-  router_->FindFresh(
-      id, left, [this, call, id](const absl::StatusOr<StreamPtr>& stream) {
-        if (!stream.ok()) {
-          // Deleted meanwhile: nothing of it is anywhere.
-          if (ReasonOf(stream.status()) == ErrorReason::kResourceNotFound)
-            return MoveNext(call);
-          return call->done(stream.status());
-        }
-        const bool is_moving = (*stream)->status == StreamStatus::kActive &&
-                               !(*stream)->reshards.empty();
-        if (!is_moving) return MoveNext(call);
-        timers_->After(kPollPause, [this, call, id] { AwaitMoves(call, id); });
-      });
+Task<absl::Status> BalanceOperations::AwaitMoves(StreamId id,
+                                                 RequestContext context) const {
+  while (true) {
+    const absl::StatusOr<StreamPtr> stream =
+        co_await parts_.router->FindFresh(id, context);
+    // Deleted meanwhile: nothing of it is anywhere.
+    if (ReasonOf(stream.status()) == ErrorReason::kResourceNotFound)
+      co_return absl::OkStatus();
+    CO_RETURN_IF_ERROR(stream.status());
+    const bool is_moving = (*stream)->status == StreamStatus::kActive &&
+                           !(*stream)->reshards.empty();
+    if (!is_moving) co_return absl::OkStatus();
+    co_await parts_.timers->Sleep(kPollPause);
+  }
 }
 
 }  // namespace trireme

@@ -30,32 +30,30 @@ BalanceRules Rules() {
 
 void Balancer::Start() {
   timers_->After(kPeriod, [this] {
-    Look();
+    trireme::Start(Look());
     Start();
   });
 }
 
-void Balancer::Look() {
-  if (replicas_->LeaderOf(kMetaGroup) != replicas_->self()) return;
+Task<> Balancer::Look() {
+  if (replicas_->LeaderOf(kMetaGroup) != replicas_->self()) co_return;
   BalanceRequest request;
   request.rules = Rules();
-  balance_->Balance(
-      std::move(request), kTimeout,
-      [](const absl::StatusOr<BalancedGroups>& balanced) {
-        if (!balanced.ok()) {
-          // It is tried again, and matters to nobody meanwhile.
-          LogDebug(absl::StrCat("cannot balance the replication groups now: ",
-                                balanced.status().ToString()));
-          return;
-        }
-        for (const PlannedMove& move : balanced->plan.moves) {
-          LogInfo(absl::StrCat("moved shard ", move.shard.shard.value(),
-                               " of stream ",
-                               balanced->stream_names.at(move.shard.stream),
-                               " from group ", move.from.value(), " to group ",
-                               move.to.value(), " to balance the load"));
-        }
-      });
+  const absl::StatusOr<BalancedGroups> balanced = co_await balance_->Balance(
+      std::move(request), RequestContext(clock_, kTimeout));
+  if (!balanced.ok()) {
+    // It is tried again, and matters to nobody meanwhile.
+    LogDebug(absl::StrCat("cannot balance the replication groups now: ",
+                          balanced.status().ToString()));
+    co_return;
+  }
+  for (const PlannedMove& move : balanced->plan.moves) {
+    LogInfo(absl::StrCat("moved shard ", move.shard.shard.value(),
+                         " of stream ",
+                         balanced->stream_names.at(move.shard.stream),
+                         " from group ", move.from.value(), " to group ",
+                         move.to.value(), " to balance the load"));
+  }
 }
 
 }  // namespace trireme

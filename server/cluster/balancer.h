@@ -7,8 +7,10 @@
 #define TRIREME_SERVER_CLUSTER_BALANCER_H_
 
 #include "replication/replicas.h"
+#include "server/base/api/task.h"
 #include "server/base/api/timers.h"
 #include "server/cluster/balance_operations.h"
+#include "storage/base/clock.h"
 
 namespace trireme {
 
@@ -17,19 +19,24 @@ class Balancer {
   static constexpr absl::Duration kPeriod = absl::Minutes(1);
 
   // All pointers must outlive it.
-  Balancer(BalanceOperations* balance, const Replicas* replicas, Timers* timers)
-      : balance_(balance), replicas_(replicas), timers_(timers) {}
+  Balancer(BalanceOperations* balance, const Replicas* replicas, Timers* timers,
+           const Clock* clock)
+      : balance_(balance),
+        replicas_(replicas),
+        timers_(timers),
+        clock_(clock) {}
 
   // Looks after a period, and again and again.
   void Start();
 
  private:
-  void Look();
+  Task<> Look();
 
   // Set at construction.
   BalanceOperations* const balance_;
   const Replicas* const replicas_;
   Timers* const timers_;
+  const Clock* const clock_;
 };
 
 }  // namespace trireme

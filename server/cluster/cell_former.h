@@ -11,8 +11,10 @@
 #include <vector>
 
 #include "replication/replicas.h"
+#include "server/base/api/task.h"
 #include "server/base/api/timers.h"
 #include "server/cluster/group_growth.h"
+#include "storage/base/clock.h"
 
 namespace trireme {
 
@@ -23,22 +25,24 @@ class CellFormer {
 
   // All pointers must outlive it. It adds no cell while `is_enabled` is false.
   CellFormer(GroupGrowth* growth, const Replicas* replicas, Timers* timers,
-             std::function<bool()> is_enabled)
+             const Clock* clock, std::function<bool()> is_enabled)
       : growth_(growth),
         replicas_(replicas),
         timers_(timers),
+        clock_(clock),
         is_enabled_(std::move(is_enabled)) {}
 
   // Looks after a period, and again and again.
   void Start();
 
  private:
-  void Look();
+  Task<> Look();
 
   // Set at construction.
   GroupGrowth* const growth_;
   const Replicas* const replicas_;
   Timers* const timers_;
+  const Clock* const clock_;
   const std::function<bool()> is_enabled_;
 
   // The timers' thread alone.

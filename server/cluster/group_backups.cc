@@ -8,8 +8,11 @@
 #include "absl/strings/str_cat.h"
 #include "proto/common/crypto/sha256.h"
 #include "server/base/api/await.h"
+#include "server/base/api/replica_tasks.h"
+#include "server/base/peers/node_calls.h"
 #include "server/cluster/backup_secrets.h"
 #include "storage/base/errors.h"
+#include "storage/base/machine.h"
 #include "storage/base/status_macros.h"
 #include "storage/state/state_transfer.h"
 #include "trireme/internal/node_calls.pb.h"
@@ -18,6 +21,10 @@ namespace trireme {
 namespace {
 
 constexpr absl::Duration kFreshTimeout = absl::Seconds(30);
+
+RequestContext BackupStepContext() {
+  return {Machine::Current().clock(), kFreshTimeout};
+}
 
 absl::Status ClientStoppedBackup() {
   return absl::CancelledError("the client stopped reading the backup");
@@ -49,26 +56,16 @@ absl::StatusOr<LogIndex> AwaitApplied(Transport* transport, NodeId node,
   v1::NodeCall call;
   call.set_group(group.value());
   call.set_fresh(true);
+  ASSIGN_OR_RETURN(const std::string answer,
+                   Await(AskNode(transport, node, call.SerializeAsString(),
+                                 BackupStepContext())));
   v1::NodeReply reply;
-  RETURN_IF_ERROR(Await<absl::Status>([&](auto done) {
-    transport->Ask(node, call.SerializeAsString(), kFreshTimeout,
-                   [&reply, done = std::move(done)](
-                       const absl::StatusOr<std::string>& answer) mutable {
-                     done(answer.ok() && !reply.ParseFromString(*answer)
-                              ? absl::DataLossError("malformed response")
-                              : answer.status());
-                   });
-  }));
+  if (!reply.ParseFromString(answer))
+    return absl::DataLossError("malformed response");
   return reply.applied_index();
 }
 
 }  // namespace
-
-absl::Status GroupBackups::WaitUntilFresh(GroupId group) const {
-  return Await<absl::Status>([&](auto done) {
-    replicas_->ReadBarrier({group, kFreshTimeout, std::move(done)});
-  });
-}
 
 absl::StatusOr<std::unique_ptr<StateSource>> GroupBackups::Open(
     GroupId group, absl::string_view held) const {
@@ -77,7 +74,7 @@ absl::StatusOr<std::unique_ptr<StateSource>> GroupBackups::Open(
     return state_->OpenSource(group, held);
   // The barrier says nothing about a replica that is taken over meanwhile.
   const bool is_here = transport_ == nullptr || replicas_->HasGroup(group);
-  RETURN_IF_ERROR(WaitUntilFresh(group));
+  RETURN_IF_ERROR(Await(PassBarrier(replicas_, group, BackupStepContext())));
   if (is_here) return state_->OpenSource(group, held);
   const NodeId leader = replicas_->LeaderOf(group);
   if (leader == NodeId() || leader == replicas_->self()) {

@@ -55,7 +55,6 @@ class GroupBackups {
       uint32_t format_level = kFormatLevel);
 
  private:
-  absl::Status WaitUntilFresh(GroupId group) const;
   absl::StatusOr<std::unique_ptr<StateSource>> Open(
       GroupId group, absl::string_view held) const;
 

@@ -56,7 +56,7 @@ std::map<NodeId, KeptNode> ReadKeptNodes(const ItemTableSet& tables,
 }
 
 absl::Status NodeOperations::CheckKnown(NodeId node) const {
-  const std::vector<ClusterMember> members = members_->All();
+  const std::vector<ClusterMember> members = parts_.members->All();
   if (absl::c_any_of(members, [node](const ClusterMember& member) {
         return member.node == node;
       })) {
@@ -74,7 +74,7 @@ absl::Status NodeOperations::CheckKnown(NodeId node) const {
 // By what the nodes see that talk to it all the time, those of its cell: a new
 // machine reports to them before it can be called there.
 absl::Status NodeOperations::CheckGone(NodeId node) const {
-  const std::vector<KnownNode> nodes = replicas_->KnownNodes();
+  const std::vector<KnownNode> nodes = parts_.replicas->KnownNodes();
   bool is_heard = false;
   for (const KnownNode& known : nodes) {
     if (known.age > kSilenceMax) continue;
@@ -91,103 +91,96 @@ absl::Status NodeOperations::CheckGone(NodeId node) const {
 
 absl::Status NodeOperations::CheckFree(absl::string_view peer_address,
                                        NodeId node) const {
-  for (const ClusterMember& member : members_->All()) {
-    if (transport_ == nullptr || member.node == node ||
-        transport_->AddressOf(member.node) != peer_address)
+  for (const ClusterMember& member : parts_.members->All()) {
+    if (parts_.transport == nullptr || member.node == node ||
+        parts_.transport->AddressOf(member.node) != peer_address)
       continue;
     return MakeError(
         ErrorReason::kResourceInUse,
         absl::StrCat(peer_address, " is already the peer address of node ",
                      member.node.value()));
   }
-  return CheckNoClientAddress(peer_address, members_->All(),
-                              replicas_->KnownNodes());
+  return CheckNoClientAddress(peer_address, parts_.members->All(),
+                              parts_.replicas->KnownNodes());
 }
 
-void NodeOperations::Replace(NodeId node, absl::string_view peer_address,
-                             absl::Duration timeout, StatusDone done) {
-  Change(
-      node,
-      [this, node, address = std::string(peer_address)](v1::NodeRow* row) {
-        // An earlier call has set it, and its response may have been lost.
-        if (row->peer_address() == address) return absl::OkStatus();
-        RETURN_IF_ERROR(CheckFree(address, node));
-        RETURN_IF_ERROR(CheckGone(node));
-        row->set_peer_address(address);
-        row->clear_drained();
-        return absl::OkStatus();
-      },
-      timeout, std::move(done));
+Task<absl::Status> NodeOperations::Replace(NodeId node,
+                                           absl::string_view peer_address,
+                                           RequestContext context) {
+  const std::string address(peer_address);
+  const auto change = [&](v1::NodeRow* row) {
+    // An earlier call has set it, and its response may have been lost.
+    if (row->peer_address() == address) return absl::OkStatus();
+    RETURN_IF_ERROR(CheckFree(address, node));
+    RETURN_IF_ERROR(CheckGone(node));
+    row->set_peer_address(address);
+    row->clear_drained();
+    return absl::OkStatus();
+  };
+  co_return co_await Change(node, change, context);
 }
 
-void NodeOperations::SetDrained(NodeId node, bool is_drained,
-                                absl::Duration timeout, StatusDone done) {
-  Change(
-      node,
-      [is_drained](v1::NodeRow* row) {
-        row->set_drained(is_drained);
-        return absl::OkStatus();
-      },
-      timeout, std::move(done));
+Task<absl::Status> NodeOperations::SetDrained(NodeId node, bool is_drained,
+                                              RequestContext context) {
+  const auto change = [is_drained](v1::NodeRow* row) {
+    row->set_drained(is_drained);
+    return absl::OkStatus();
+  };
+  co_return co_await Change(node, change, context);
 }
 
 std::optional<RecordedBackup> NodeOperations::LastBackup() const {
-  const std::optional<FoundTable> table = tables_->Find(kNodeTable);
+  const std::optional<FoundTable> table = parts_.tables->Find(kNodeTable);
   if (!table.has_value()) return std::nullopt;
   const std::optional<StoredItem> item =
-      tables_->Get(table->number, kLastBackupKey);
+      parts_.tables->Get(table->number, kLastBackupKey);
   v1::LastBackupRow row;
   if (!item.has_value() || !row.ParseFromString(*item->bytes) ||
-      row.cluster_id() != cluster_id_)
+      row.cluster_id() != parts_.cluster_id)
     return std::nullopt;
   return RecordedBackup{row.run_name(),
                         absl::FromUnixMillis(row.finished_ms())};
 }
 
-void NodeOperations::RecordBackup(const std::string& run_name,
-                                  absl::Duration timeout, StatusDone done) {
-  absl::Status named = CheckResourceName("runName", run_name);
-  if (!named.ok()) return done(std::move(named));
+Task<absl::Status> NodeOperations::RecordBackup(std::string run_name,
+                                                RequestContext context) {
+  CO_RETURN_IF_ERROR(CheckResourceName("runName", run_name));
   v1::LastBackupRow row;
-  row.set_cluster_id(cluster_id_);
+  row.set_cluster_id(parts_.cluster_id);
   row.set_run_name(run_name);
-  row.set_finished_ms(absl::ToUnixMillis(tables_->clock()->WallNow()));
-  tables_->ChangeOwn(
-      kNodeTable,
-      [bytes = row.SerializeAsString()](const FoundTable&) {
-        return std::vector<TableWrite>{
-            {0, kLastBackupKey, std::nullopt, WriteAction::kPut, bytes}};
-      },
-      timeout, std::move(done));
+  row.set_finished_ms(absl::ToUnixMillis(parts_.tables->clock()->WallNow()));
+  const auto plan = [bytes = row.SerializeAsString()](const FoundTable&) {
+    return std::vector<TableWrite>{
+        {0, kLastBackupKey, std::nullopt, WriteAction::kPut, bytes}};
+  };
+  co_return co_await parts_.tables->ChangeOwn(kNodeTable, plan, context);
 }
 
-void NodeOperations::Change(NodeId node,
-                            std::function<absl::Status(v1::NodeRow*)> change,
-                            absl::Duration timeout, StatusDone done) {
-  tables_->ChangeOwn(
-      kNodeTable,
-      [this, node, change = std::move(change)](
-          const FoundTable& table) -> absl::StatusOr<std::vector<TableWrite>> {
-        RETURN_IF_ERROR(CheckKnown(node));
-        TableWrite write;
-        write.key = absl::StrCat(node.value());
-        write.version = 0;
-        v1::NodeRow row;
-        if (const auto item = tables_->Get(table.number, write.key)) {
-          write.version = item->version;
-          // What an earlier cluster said, before a backup, is void.
-          if (!row.ParseFromString(*item->bytes) ||
-              row.cluster_id() != cluster_id_) {
-            row.Clear();
-          }
-        }
-        row.set_cluster_id(cluster_id_);
-        RETURN_IF_ERROR(change(&row));
-        write.action = WriteAction::kPut;
-        write.item = row.SerializeAsString();
-        return std::vector<TableWrite>{std::move(write)};
-      },
-      timeout, std::move(done));
+Task<absl::Status> NodeOperations::Change(
+    NodeId node, std::function<absl::Status(v1::NodeRow*)> change,
+    RequestContext context) {
+  const auto plan =
+      [&](const FoundTable& table) -> absl::StatusOr<std::vector<TableWrite>> {
+    RETURN_IF_ERROR(CheckKnown(node));
+    TableWrite write;
+    write.key = absl::StrCat(node.value());
+    write.version = 0;
+    v1::NodeRow row;
+    if (const auto item = parts_.tables->Get(table.number, write.key)) {
+      write.version = item->version;
+      // What an earlier cluster said, before a backup, is void.
+      if (!row.ParseFromString(*item->bytes) ||
+          row.cluster_id() != parts_.cluster_id) {
+        row.Clear();
+      }
+    }
+    row.set_cluster_id(parts_.cluster_id);
+    RETURN_IF_ERROR(change(&row));
+    write.action = WriteAction::kPut;
+    write.item = row.SerializeAsString();
+    return std::vector<TableWrite>{std::move(write)};
+  };
+  co_return co_await parts_.tables->ChangeOwn(kNodeTable, plan, context);
 }
 
 }  // namespace trireme

@@ -104,8 +104,7 @@ template <typename Outlet>
 absl::Status ReaderRestore::Restore(const OutletTable<Outlet>& table,
                                     const Outlet& outlet,
                                     const KeyedItems& progress) const {
-  RETURN_IF_ERROR(Await<absl::Status>(
-      [&](auto done) { tables_->Refresh(kReaderTimeout, std::move(done)); }));
+  RETURN_IF_ERROR(Await(tables_->Refresh(NewContext())));
   if (table.Find(outlet.id) || table.FindNamed(outlet.row.name())) {
     return MakeError(ErrorReason::kResourceInUse,
                      absl::StrCat(absl::AsciiStrToLower(Outlet::kKind.title),
@@ -115,14 +114,10 @@ absl::Status ReaderRestore::Restore(const OutletTable<Outlet>& table,
   absl::Status restored =
       Write(Outlet::kKind.table, progress, WriteAction::kPut);
   if (restored.ok()) {
-    restored = Await<absl::Status>([&](auto done) {
-      table.Add(
-          outlet,
-          [outlet](const std::vector<Outlet>& all) {
-            return CheckCount(all, outlet);
-          },
-          kReaderTimeout, std::move(done));
-    });
+    const auto check = [&outlet](const std::vector<Outlet>& all) {
+      return CheckCount(all, outlet);
+    };
+    restored = Await(table.Add(outlet, check, NewContext()));
   }
   const bool may_exist = ReasonOf(restored) == ErrorReason::kOutcomeUnknown ||
                          table.Find(outlet.id).has_value();
@@ -144,13 +139,14 @@ absl::Status ReaderRestore::Write(absl::string_view table,
            action == WriteAction::kPut ? *item->second.bytes : ""});
       bytes += writes.back().item.size();
     }
-    RETURN_IF_ERROR(Await<absl::Status>([&](auto done) {
-      tables_->ChangeOwn(
-          table, [writes](const FoundTable&) { return writes; }, kReaderTimeout,
-          std::move(done));
-    }));
+    const auto plan = [&writes](const FoundTable&) { return writes; };
+    RETURN_IF_ERROR(Await(tables_->ChangeOwn(table, plan, NewContext())));
   }
   return absl::OkStatus();
+}
+
+RequestContext ReaderRestore::NewContext() const {
+  return {tables_->clock(), kReaderTimeout};
 }
 
 }  // namespace trireme

@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "server/base/api/outlets.h"
+#include "server/base/api/request_context.h"
 #include "server/delivery/channels/channel_operations.h"
 #include "server/streams/tables/outlet_table.h"
 #include "server/streams/tables/table_operations.h"
@@ -56,6 +57,7 @@ class ReaderRestore {
                        const KeyedItems& progress) const;
   absl::Status Write(absl::string_view table, const KeyedItems& items,
                      WriteAction action) const;
+  RequestContext NewContext() const;
 
   TableOperations* const tables_;
   const QueueTable* const queues_;

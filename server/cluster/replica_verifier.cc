@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "proto/common/text/quantity.h"
+#include "server/base/api/replica_tasks.h"
 #include "storage/base/error_context.h"
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
@@ -212,11 +213,12 @@ absl::StatusOr<ReplicaVerifier::Horizons> ReplicaVerifier::ListHorizons()
     absl::Status status;
   };
   const auto answer = std::make_shared<Answer>();
-  parts_.replicas->ReadBarrier(
-      {kMetaGroup, kBarrierTimeout, [answer](absl::Status status) {
-         answer->status = std::move(status);
-         answer->given.Set();
-       }});
+  Start(PassBarrier(parts_.replicas, kMetaGroup,
+                    RequestContext(parts_.clock, kBarrierTimeout)),
+        [answer](absl::Status status) {
+          answer->status = std::move(status);
+          answer->given.Set();
+        });
   if (!answer->given.WaitFor(2 * kBarrierTimeout)) {
     return absl::UnavailableError("this node is shutting down");
   }

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "server/base/api/await.h"
+#include "server/base/api/replica_tasks.h"
 #include "server/base/api/shard_limit.h"
 #include "storage/base/errors.h"
 #include "storage/base/monotonic_event.h"
@@ -89,9 +90,8 @@ struct StreamRestore::ShardFeed {
 
 absl::StatusOr<RestoredStream> StreamRestore::Run(const RestoreRequest& request,
                                                   NextChunk next_chunk) {
-  RETURN_IF_ERROR(Await<absl::Status>([this](auto done) {
-    upgrade_->FinishIfPossible(kAttemptTimeout, std::move(done));
-  }));
+  RETURN_IF_ERROR(Await(
+      upgrade_->FinishIfPossible(RequestContext(clock_, kAttemptTimeout))));
   RETURN_IF_ERROR(ReadCatalog(request, next_chunk));
   RETURN_IF_ERROR(Create(request));
   absl::Status restored = RestoreRecords(next_chunk);
@@ -369,15 +369,13 @@ absl::Status StreamRestore::Send(ShardFeed* feed) {
 }
 
 absl::StatusOr<Encryption> StreamRestore::AwaitKey() {
-  const absl::Duration deadline = clock_->MonotonicNow() + kRestoreStepTimeout;
+  const RequestContext context(clock_, kRestoreStepTimeout);
   while (true) {
     ASSIGN_OR_RETURN(DataKeyPtr key, keys_->KeyFor(id_));
     if (key != nullptr)
       return Encryption{std::move(key), keys_->FormFor(*kept_)};
     RETURN_IF_ERROR(keys_->CheckCanEncrypt());
-    RETURN_IF_ERROR(Await<absl::Status>([&](auto done) {
-      keys_->Ensure(id_, deadline - clock_->MonotonicNow(), std::move(done));
-    }));
+    RETURN_IF_ERROR(Await(keys_->Ensure(id_, context)));
   }
 }
 
@@ -439,10 +437,9 @@ ProposalOutcome StreamRestore::Propose(GroupId group,
 ProposalOutcome StreamRestore::ProposeOnce(GroupId group,
                                            const v1::Command& command,
                                            absl::Duration timeout) {
-  return Await<ProposalOutcome>([&](auto done) {
-    replicas_->Propose(ProposalOfCommand(group, command.SerializeAsString(),
-                                         timeout, std::move(done)));
-  });
+  return Await(trireme::Propose(
+      replicas_,
+      ProposalOfCommand(group, command.SerializeAsString(), timeout, nullptr)));
 }
 
 }  // namespace trireme

@@ -33,12 +33,13 @@ struct BacklogMeter::Round : BacklogTally {
   }
 };
 
-void BacklogMeter::Measure(std::shared_ptr<QueueKeeper> keeper, Purpose purpose,
-                           Done done) {
-  turns_.Take([self = shared_from_this(), keeper = std::move(keeper), purpose,
-               done = std::move(done)]() mutable {
-    done(self->MeasureNow(*keeper, purpose));
-  });
+Task<absl::StatusOr<v1::MeasuredBacklog>> BacklogMeter::Measure(
+    std::shared_ptr<QueueKeeper> keeper, Purpose purpose) {
+  const auto take_turn = [self = shared_from_this()](Resume<> resume) {
+    self->turns_.Take(std::move(resume));
+  };
+  co_await Suspend(take_turn);
+  co_return MeasureNow(*keeper, purpose);
 }
 
 bool BacklogMeter::IsDue() const {
@@ -78,8 +79,7 @@ absl::StatusOr<v1::MeasuredBacklog> BacklogMeter::MeasureNow(
   round.bytes_left =
       purpose == Purpose::kRequest ? kRequestReadBytes : kMetricsReadBytes;
   bool reads_other_cells = Refresh(purpose, &round);
-  const auto progress =
-      Await<QueueProgress>([&](auto done) { keeper.Inspect(std::move(done)); });
+  const QueueProgress progress = Await(keeper.Inspect());
   RETURN_IF_ERROR(progress.status);
 
   std::erase_if(shards_, [&round](const auto& shard) {
@@ -132,9 +132,8 @@ bool BacklogMeter::Refresh(Purpose purpose, Round* round) const {
     }
   }
   if (places.empty()) return true;
-  const auto fresh = Await<absl::Status>([&](auto done) {
-    logs_->AwaitFresh(places, kRefreshTimeout, std::move(done));
-  });
+  const absl::Status fresh =
+      Await(logs_->AwaitFresh(places, RequestContext(clock_, kRefreshTimeout)));
   round->is_lower_bound = !fresh.ok();
   return fresh.ok();
 }

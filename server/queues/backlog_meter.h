@@ -15,10 +15,10 @@
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
-#include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "server/base/api/task.h"
 #include "server/base/api/turns.h"
 #include "server/queues/queue_keeper.h"
 #include "server/streams/reading/shard_backlog.h"
@@ -30,8 +30,6 @@ namespace trireme {
 
 class BacklogMeter : public std::enable_shared_from_this<BacklogMeter> {
  public:
-  using Done = absl::AnyInvocable<void(absl::StatusOr<v1::MeasuredBacklog>)>;
-
   enum class Purpose {
     kMetrics,  // Trusts the local replicas, and reads little at a time.
     kRequest,  // Includes every record that was put before the call.
@@ -42,7 +40,8 @@ class BacklogMeter : public std::enable_shared_from_this<BacklogMeter> {
       : stream_(stream), logs_(logs), clock_(clock) {}
 
   // Blocks, unless another thread is measuring, which then does this too.
-  void Measure(std::shared_ptr<QueueKeeper> keeper, Purpose purpose, Done done);
+  Task<absl::StatusOr<v1::MeasuredBacklog>> Measure(
+      std::shared_ptr<QueueKeeper> keeper, Purpose purpose);
 
   // Whether the metrics need another measurement.
   bool IsDue() const;

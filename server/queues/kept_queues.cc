@@ -140,32 +140,26 @@ void KeptQueues::MeasureBacklogs() {
     for (const auto& [id, meter] : due) {
       std::shared_ptr<QueueKeeper> keeper = KeeperOf(id);
       if (keeper == nullptr) continue;
-      meter->Measure(std::move(keeper), BacklogMeter::Purpose::kMetrics,
-                     [](const absl::StatusOr<v1::MeasuredBacklog>&) {});
+      trireme::Start(
+          meter->Measure(std::move(keeper), BacklogMeter::Purpose::kMetrics),
+          [](const absl::StatusOr<v1::MeasuredBacklog>&) {});
     }
     absl::MutexLock lock(&mu_);
     is_measuring_ = false;
   });
 }
 
-void KeptQueues::ReportBacklog(const std::string& id,
-                               std::shared_ptr<QueueKeeper> keeper,
-                               QueueKeeper::Replied done) {
-  std::shared_ptr<BacklogMeter> meter = MeterOf(id);
-  if (meter == nullptr) return done(QueueErrorReply(WhyNotServed(id)));
-  auto reply = [done = std::move(done)](
-                   absl::StatusOr<v1::MeasuredBacklog> backlog) mutable {
-    if (!backlog.ok()) return done(QueueErrorReply(backlog.status()));
-    v1::QueueReply message;
-    *message.mutable_backlog() = *std::move(backlog);
-    done(std::move(message));
-  };
-  parts_.far_pool->Schedule([meter = std::move(meter),
-                             keeper = std::move(keeper),
-                             reply = std::move(reply)]() mutable {
-    meter->Measure(std::move(keeper), BacklogMeter::Purpose::kRequest,
-                   std::move(reply));
-  });
+Task<v1::QueueReply> KeptQueues::ReportBacklog(
+    const std::string& id, std::shared_ptr<QueueKeeper> keeper) {
+  const std::shared_ptr<BacklogMeter> meter = MeterOf(id);
+  if (meter == nullptr) co_return QueueErrorReply(WhyNotServed(id));
+  co_await parts_.far_pool->Enter();
+  absl::StatusOr<v1::MeasuredBacklog> backlog = co_await meter->Measure(
+      std::move(keeper), BacklogMeter::Purpose::kRequest);
+  if (!backlog.ok()) co_return QueueErrorReply(backlog.status());
+  v1::QueueReply reply;
+  *reply.mutable_backlog() = *std::move(backlog);
+  co_return reply;
 }
 
 void KeptQueues::LookAt(const Queue& queue) {
@@ -274,10 +268,8 @@ void KeptQueues::TakeOver(const Queue& queue, GroupId home) {
     if (former != nullptr) former->Stop();
     // The journal has it now. If this fails, the next takeover removes it.
     if (auto keys = RestoredStateKeys(*parts_.queues, queue); !keys.empty()) {
-      (void)Await<absl::Status>([&](auto done) {
-        parts_.queues->RemoveItems(std::move(keys), QueueSteps::kTimeout,
-                                   std::move(done));
-      });
+      Await(parts_.queues->RemoveItems(std::move(keys), steps.NewContext()))
+          .IgnoreError();
     }
   }
   NoteTakeover(queue, absl::OkStatus());
@@ -305,14 +297,14 @@ void KeptQueues::Delete(const Queue& queue) {
   const absl::Status dropped =
       DropJournals(&steps, queue.row, queue.row.journals_size());
   if (!dropped.ok()) return;  // Tried again.
-  (void)Await<absl::Status>([&](auto done) {
-    parts_.queues->Remove(queue, RestoredStateKeys(*parts_.queues, queue),
-                          QueueSteps::kTimeout, std::move(done));
-  });
+  Await(parts_.queues->Remove(queue, RestoredStateKeys(*parts_.queues, queue),
+                              steps.NewContext()))
+      .IgnoreError();
 }
 
 QueueSteps KeptQueues::StepsOf(const Queue& queue) const {
-  return {queue.id, parts_.queues, parts_.replicas, parts_.logs};
+  return {queue.id, parts_.queues, parts_.replicas, parts_.logs,
+          parts_.keeper.clock};
 }
 
 int64_t KeptQueues::EffectiveStartMs(const Queue& queue) const {
@@ -373,21 +365,19 @@ absl::StatusOr<QueueState> KeptQueues::Begin(const Queue& queue) const {
   return state;
 }
 
-void KeptQueues::Call(const v1::QueueCall& call, QueueKeeper::Replied done) {
+Task<v1::QueueReply> KeptQueues::Call(v1::QueueCall call) {
   const std::shared_ptr<QueueKeeper> keeper = KeeperOf(call.queue());
   if (keeper == nullptr || keeper->has_ended())
-    return done(QueueErrorReply(WhyNotServed(call.queue())));
+    co_return QueueErrorReply(WhyNotServed(call.queue()));
   if (call.has_backlog())
-    return ReportBacklog(call.queue(), keeper, std::move(done));
+    co_return co_await ReportBacklog(call.queue(), keeper);
   // A write that fails would end the keeper.
   if (parts_.replicas->IsOutOfSpace(keeper->group()))
-    return done(QueueErrorReply(JournalDiskFull(keeper->group())));
-  if (call.has_receive()) {
-    if (const auto meter = MeterOf(call.queue())) meter->NoteReceive();
-    keeper->Receive(call.receive(), std::move(done));
-  } else {
-    keeper->Settle(call.deliveries(), std::move(done));
-  }
+    co_return QueueErrorReply(JournalDiskFull(keeper->group()));
+  if (!call.has_receive())
+    co_return co_await keeper->Settle(std::move(*call.mutable_deliveries()));
+  if (const auto meter = MeterOf(call.queue())) meter->NoteReceive();
+  co_return co_await keeper->Receive(call.receive());
 }
 
 std::map<std::string, QueueCounts> KeptQueues::Counts() const {
@@ -424,13 +414,11 @@ std::vector<QueueReport> KeptQueues::Reports() const {
   return reports;
 }
 
-void KeptQueues::Serve(v1::NodeCall call, Replied done) {
-  Call(call.queue_call(),
-       [done = std::move(done)](v1::QueueReply reply) mutable {
-         v1::NodeReply wrapped;
-         *wrapped.mutable_queue_reply() = std::move(reply);
-         done(std::move(wrapped));
-       });
+Task<absl::StatusOr<v1::NodeReply>> KeptQueues::Serve(v1::NodeCall call) {
+  v1::QueueReply reply = co_await Call(std::move(*call.mutable_queue_call()));
+  v1::NodeReply wrapped;
+  *wrapped.mutable_queue_reply() = std::move(reply);
+  co_return wrapped;
 }
 
 std::shared_ptr<QueueKeeper> KeptQueues::KeeperOf(const std::string& id) const {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "server/base/api/replica_tasks.h"
 #include "storage/base/errors.h"
 #include "storage/base/record.h"
 
@@ -36,56 +37,53 @@ std::shared_ptr<const ProposalBody> BodyOf(const LogPlace& place,
   return body;
 }
 
-void QueueJournal::Append(v1::QueueChange change, StatusDone done) {
-  absl::Status broken;
-  {
-    absl::MutexLock lock(&mu_);
-    broken = broken_;
-    if (broken.ok()) {
-      waiting_.push_back(std::move(change));
-      waiting_done_.push_back(std::move(done));
-      done = nullptr;
+Task<absl::Status> QueueJournal::Append(v1::QueueChange change) {
+  const auto begin = [&](Resume<absl::Status> resume) {
+    absl::ReleasableMutexLock lock(&mu_);
+    const absl::Status broken = broken_;
+    if (!broken.ok()) {
+      lock.Release();
+      return resume(broken);
     }
-  }
-  if (done != nullptr) return done(broken);
-  WriteNext();
+    waiting_.push_back(std::move(change));
+    appenders_.push_back(std::move(resume));
+    lock.Release();
+    Start(WriteNext());
+  };
+  co_return co_await Suspend<absl::Status>(begin);
 }
 
-void QueueJournal::WriteNext() {
+Task<> QueueJournal::WriteNext() {
+  const auto self = shared_from_this();
   v1::QueueJournalEntry entry;
+  std::vector<Resume<absl::Status>> answered;
   {
     absl::MutexLock lock(&mu_);
-    if (is_writing_ || waiting_.empty()) return;
+    if (is_writing_ || waiting_.empty()) co_return;
     is_writing_ = true;
     for (v1::QueueChange& change : waiting_)
       *entry.add_changes() = std::move(change);
     waiting_.clear();
-    writing_done_.swap(waiting_done_);
+    answered.swap(appenders_);
     bytes_ += entry.ByteSizeLong();
   }
-  replicas_->Propose({place_.group, BodyOf(place_, entry), kWriteTimeout,
-                      [self = shared_from_this()](const ProposalOutcome& out) {
-                        self->OnWritten(StatusOf(out));
-                      }});
-}
-
-void QueueJournal::OnWritten(const absl::Status& status) {
-  std::vector<StatusDone> answered;
+  Proposal proposal{place_.group, BodyOf(place_, entry), kWriteTimeout};
+  const absl::Status status =
+      StatusOf(co_await Propose(replicas_, std::move(proposal)));
   {
     absl::MutexLock lock(&mu_);
     is_writing_ = false;
-    answered.swap(writing_done_);
     if (!status.ok()) {
       broken_ = status;
       waiting_.clear();
-      for (StatusDone& done : waiting_done_)
-        answered.push_back(std::move(done));
-      waiting_done_.clear();
+      for (Resume<absl::Status>& resume : appenders_)
+        answered.push_back(std::move(resume));
+      appenders_.clear();
     }
   }
   // Before the answers, which may bring the next ones.
-  WriteNext();
-  for (StatusDone& done : answered) done(status);
+  Start(WriteNext());
+  for (Resume<absl::Status>& resume : answered) resume(status);
 }
 
 uint64_t QueueJournal::bytes() const {

@@ -13,11 +13,11 @@
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
 #include "replication/proposal.h"
 #include "replication/replicas.h"
+#include "server/base/api/task.h"
 #include "server/streams/reading/remote_logs.h"
 #include "storage/base/ids.h"
 #include "trireme/internal/queue_rows.pb.h"
@@ -37,16 +37,14 @@ std::shared_ptr<const ProposalBody> BodyOf(const LogPlace& place,
 
 class QueueJournal : public std::enable_shared_from_this<QueueJournal> {
  public:
-  using StatusDone = absl::AnyInvocable<void(absl::Status)>;
-
   // `replicas` must outlive it.
   QueueJournal(const LogPlace& place, Replicas* replicas)
       : place_(place), replicas_(replicas) {}
 
-  // Calls `done` once the change is committed; changes are kept in order. After
+  // Returns once the change is committed; changes are kept in order. After
   // the first error there are only errors: what was on its way may stand in the
   // log or not, and somebody has to take the queue over.
-  void Append(v1::QueueChange change, StatusDone done);
+  Task<absl::Status> Append(v1::QueueChange change);
 
   GroupId group() const { return place_.group; }
   // What it has taken since it was made.
@@ -54,8 +52,7 @@ class QueueJournal : public std::enable_shared_from_this<QueueJournal> {
 
  private:
   // What comes while an entry is being written goes with the next one.
-  void WriteNext();
-  void OnWritten(const absl::Status& status);
+  Task<> WriteNext();
 
   // Set at construction.
   const LogPlace place_;
@@ -63,8 +60,7 @@ class QueueJournal : public std::enable_shared_from_this<QueueJournal> {
 
   mutable absl::Mutex mu_;
   std::vector<v1::QueueChange> waiting_ ABSL_GUARDED_BY(mu_);
-  std::vector<StatusDone> waiting_done_ ABSL_GUARDED_BY(mu_);
-  std::vector<StatusDone> writing_done_ ABSL_GUARDED_BY(mu_);
+  std::vector<Resume<absl::Status>> appenders_ ABSL_GUARDED_BY(mu_);
   bool is_writing_ ABSL_GUARDED_BY(mu_) = false;
   absl::Status broken_ ABSL_GUARDED_BY(mu_);
   uint64_t bytes_ ABSL_GUARDED_BY(mu_) = 0;

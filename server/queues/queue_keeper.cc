@@ -72,16 +72,11 @@ v1::QueueReply QueueErrorReply(const absl::Status& status) {
   return reply;
 }
 
-struct QueueKeeper::Handing {
-  Waiting to;
-  std::vector<v1::ReceivedRecord> records;
-};
-
 QueueKeeper::QueueKeeper(const QueueKeeperParts& parts,
                          const v1::QueueRow& queue, KeptQueue kept)
     : parts_(parts),
       lookup_(parts.catalog, parts.reader, parts.replicas, parts.pool,
-              parts.far_pool),
+              parts.far_pool, parts.clock),
       gap_finder_(parts.reader),
       stream_(queue.stream_id()),
       name_(queue.name()),
@@ -108,6 +103,14 @@ bool QueueKeeper::is_old() const {
          parts_.clock->MonotonicNow() - began_at_ > kJournalLife;
 }
 
+Task<> QueueKeeper::TakeTurn() {
+  // The thread that runs the turns needs the keeper after the coroutine's end.
+  const auto begin = [self = shared_from_this()](Resume<> resume) {
+    self->turns_.Take(std::move(resume));
+  };
+  co_await Suspend(begin);
+}
+
 void QueueKeeper::Tend(const v1::QueueSettings& settings) {
   turns_.Take([self = shared_from_this(), settings] {
     if (self->has_ended_) return;
@@ -127,7 +130,7 @@ void QueueKeeper::ApplyReceiveLimit() {
   v1::QueueChange limited = NewChange(v1::QueueChange::KIND_LIMITED);
   limited.set_receives_max(limit);
   state_.Apply(limited);
-  Write(std::move(limited), [](const absl::Status&) {});
+  Start(Write(std::move(limited)), [](const absl::Status&) {});
 }
 
 void QueueKeeper::ReadAhead() {
@@ -159,15 +162,16 @@ void QueueKeeper::Stop() {
   });
 }
 
-void QueueKeeper::Receive(const v1::ReceiveCall& call, Replied done) {
-  turns_.Take([self = shared_from_this(), call,
-               until = parts_.clock->MonotonicNow() +
-                       absl::Milliseconds(call.wait_ms()),
-               done = std::move(done)]() mutable {
-    self->waiting_[call.dead()].push_back({call, until, std::move(done)});
-    if (self->source_ == nullptr && !self->has_ended_) self->ReadAhead();
-    self->Serve();
-  });
+Task<v1::QueueReply> QueueKeeper::Receive(v1::ReceiveCall call) {
+  const absl::Duration until =
+      parts_.clock->MonotonicNow() + absl::Milliseconds(call.wait_ms());
+  co_await TakeTurn();
+  const auto begin = [&](Resume<v1::QueueReply> resume) {
+    waiting_[call.dead()].push_back({call, until, std::move(resume)});
+    if (source_ == nullptr && !has_ended_) ReadAhead();
+    Serve();
+  };
+  co_return co_await Suspend<v1::QueueReply>(begin);
 }
 
 void QueueKeeper::Serve() {
@@ -188,7 +192,7 @@ bool QueueKeeper::ServeFirst(bool dead) {
   if (in_flight >= kQueueInFlightMax) return false;
   const size_t count = std::min<size_t>(line.front().call.records_max(),
                                         kQueueInFlightMax - in_flight);
-  const std::vector<QueuePlace> places = NextRedelivery(dead, count);
+  std::vector<QueuePlace> places = NextRedelivery(dead, count);
   std::vector<ReadRecord> records;
   if (places.empty() && !dead && state_.open() < kQueueOpenMax &&
       source_ != nullptr) {
@@ -201,16 +205,18 @@ bool QueueKeeper::ServeFirst(bool dead) {
   line.pop_front();
   if (places.empty()) {
     GiveNew(std::move(waiting), records);
-    return true;
+  } else {
+    Start(Redeliver(std::move(waiting), std::move(places)));
   }
-  being_read_.insert(places.begin(), places.end());
-  LookUp(places,
-         [this, places, waiting = std::move(waiting)](LookedUp found) mutable {
-           for (const QueuePlace& place : places) being_read_.erase(place);
-           GiveAgain(std::move(waiting), std::move(found));
-           Serve();
-         });
   return true;
+}
+
+Task<> QueueKeeper::Redeliver(Waiting waiting, std::vector<QueuePlace> places) {
+  being_read_.insert(places.begin(), places.end());
+  LookedUp found = co_await LookUp(places);
+  for (const QueuePlace& place : places) being_read_.erase(place);
+  GiveAgain(std::move(waiting), std::move(found));
+  Serve();
 }
 
 std::vector<QueuePlace> QueueKeeper::NextRedelivery(bool dead,
@@ -235,18 +241,18 @@ bool QueueKeeper::NeedsIsolation(const OpenRecord& record) const {
 
 void QueueKeeper::GiveNew(Waiting waiting,
                           const std::vector<ReadRecord>& records) {
-  auto handing = std::make_shared<Handing>();
-  handing->to = std::move(waiting);
+  std::vector<v1::ReceivedRecord> messages;
+  messages.reserve(records.size());
   for (const ReadRecord& record : records) {
-    handing->records.push_back(
+    messages.push_back(
         MessageOf(record.place, {record.sequence_number, record.arrival_ms,
                                  record.partition_key, record.data}));
   }
-  Hand(handing);
+  Hand(std::move(waiting), std::move(messages));
 }
 
 void QueueKeeper::GiveAgain(Waiting waiting, LookedUp found) {
-  if (!found.status.ok()) return waiting.done(QueueErrorReply(found.status));
+  if (!found.status.ok()) return waiting.resume(QueueErrorReply(found.status));
   if (found.must_retry)
     looks_up_at_ = parts_.clock->MonotonicNow() + kLookupPause;
   // What was settled, or taken back, meanwhile is not given.
@@ -259,59 +265,56 @@ void QueueKeeper::GiveAgain(Waiting waiting, LookedUp found) {
     std::deque<Waiting>& line = waiting_[waiting.call.dead()];
     return line.push_front(std::move(waiting));
   }
-  Hand(std::make_shared<Handing>(
-      Handing{std::move(waiting), std::move(found.records)}));
+  Hand(std::move(waiting), std::move(found.records));
 }
 
-void QueueKeeper::Hand(const HandingPtr& handing) {
-  const v1::ReceiveCall& call = handing->to.call;
+void QueueKeeper::Hand(Waiting waiting,
+                       std::vector<v1::ReceivedRecord> records) {
+  const v1::ReceiveCall& call = waiting.call;
   v1::QueueChange received = NewChange(v1::QueueChange::KIND_RECEIVED);
   const uint32_t timeout_s = call.has_visibility_timeout_s()
                                  ? call.visibility_timeout_s()
                                  : settings_.visibility_timeout_s();
   received.set_visible_ms(received.at_ms() + int64_t{timeout_s} * 1'000);
   received.set_receives_max(settings_.receives_max());
-  for (const v1::ReceivedRecord& record : handing->records)
+  for (const v1::ReceivedRecord& record : records)
     AddPlace(PlaceOf(record.delivery()), &received);
   state_.Apply(received);
-  for (v1::ReceivedRecord& record : handing->records) {
+  v1::QueueReply reply;
+  for (v1::ReceivedRecord& record : records) {
     const OpenRecord* const open = state_.Find(PlaceOf(record.delivery()));
     record.mutable_delivery()->set_receive(open->receives);
     record.mutable_delivery()->set_received_ms(received.at_ms());
     record.set_first_received_ms(open->first_received_ms);
+    *reply.add_records() = std::move(record);
   }
-  Write(std::move(received), [handing](const absl::Status& written) {
-    if (!written.ok()) return handing->to.done(QueueErrorReply(written));
-    v1::QueueReply reply;
-    for (v1::ReceivedRecord& record : handing->records)
-      *reply.add_records() = std::move(record);
-    handing->to.done(std::move(reply));
-  });
+  Start(WriteAndReply(std::move(received), std::move(reply),
+                      std::move(waiting.resume)));
 }
 
-void QueueKeeper::Settle(const v1::DeliveriesCall& call, Replied done) {
-  turns_.Take(
-      [self = shared_from_this(), call, done = std::move(done)]() mutable {
-        self->SettleNow(call, std::move(done));
-        self->Serve();
-      });
+Task<v1::QueueReply> QueueKeeper::Settle(v1::DeliveriesCall call) {
+  co_await TakeTurn();
+  const auto begin = [&](Resume<v1::QueueReply> resume) {
+    SettleNow(call, std::move(resume));
+    Serve();
+  };
+  co_return co_await Suspend<v1::QueueReply>(begin);
 }
 
-void QueueKeeper::Inspect(absl::AnyInvocable<void(QueueProgress)> done) {
-  turns_.Take([self = shared_from_this(), done = std::move(done)]() mutable {
-    QueueState& state = self->state_;
-    state.Advance(self->NowMs());
-    QueueProgress progress;
-    progress.counts = state.Counts();
-    progress.positions = {state.positions().begin(), state.positions().end()};
-    for (const QueuePlace& place :
-         state.OldestOfEachShard(1, /*with_dead_letters=*/false))
-      progress.oldest_open[place.shard] = place.counter;
-    done(std::move(progress));
-  });
+Task<QueueProgress> QueueKeeper::Inspect() {
+  co_await TakeTurn();
+  state_.Advance(NowMs());
+  QueueProgress progress;
+  progress.counts = state_.Counts();
+  progress.positions = {state_.positions().begin(), state_.positions().end()};
+  for (const QueuePlace& place :
+       state_.OldestOfEachShard(1, /*with_dead_letters=*/false))
+    progress.oldest_open[place.shard] = place.counter;
+  co_return progress;
 }
 
-void QueueKeeper::SettleNow(const v1::DeliveriesCall& call, Replied done) {
+void QueueKeeper::SettleNow(const v1::DeliveriesCall& call,
+                            Resume<v1::QueueReply> resume) {
   state_.Advance(NowMs());
   v1::QueueReply reply;
   std::vector<v1::QueueChange> changes;  // One for all that are alike.
@@ -335,15 +338,12 @@ void QueueKeeper::SettleNow(const v1::DeliveriesCall& call, Replied done) {
     else if (!is_repeated)
       AddPlace(place, &changes.back());
   }
-  if (changes.empty()) return done(std::move(reply));
+  if (changes.empty()) return resume(std::move(reply));
   // They are kept in order: the last one answers for all.
   for (size_t i = 0; i + 1 < changes.size(); ++i)
-    Write(std::move(changes[i]), [](const absl::Status&) {});
-  Write(std::move(changes.back()),
-        [reply = std::move(reply),
-         done = std::move(done)](const absl::Status& written) mutable {
-          done(written.ok() ? std::move(reply) : QueueErrorReply(written));
-        });
+    Start(Write(std::move(changes[i])), [](const absl::Status&) {});
+  Start(WriteAndReply(std::move(changes.back()), std::move(reply),
+                      std::move(resume)));
 }
 
 absl::Status QueueKeeper::Check(const v1::DeliveriesCall& call,
@@ -380,12 +380,12 @@ void QueueKeeper::AnswerLate(absl::Duration now) {
     std::deque<Waiting> left;
     for (Waiting& waiting : line) {
       if (has_ended_) {
-        waiting.done(QueueErrorReply(
+        waiting.resume(QueueErrorReply(
             MakeError(ErrorReason::kNoLeader,
                       absl::StrCat("queue ", name_,
                                    " is moving to another node; retry"))));
       } else if (waiting.until <= now) {
-        waiting.done(v1::QueueReply());
+        waiting.resume(v1::QueueReply());
       } else {
         left.push_back(std::move(waiting));
       }
@@ -420,13 +420,17 @@ void QueueKeeper::ArmTimer(absl::Duration now) {
                        });
 }
 
-void QueueKeeper::Write(v1::QueueChange change, QueueJournal::StatusDone done) {
-  journal_->Append(std::move(change),
-                   [self = shared_from_this(), done = std::move(done)](
-                       const absl::Status& written) mutable {
-                     if (!written.ok() && !self->has_ended_) self->Stop();
-                     done(written);
-                   });
+Task<absl::Status> QueueKeeper::Write(v1::QueueChange change) {
+  const auto self = shared_from_this();
+  absl::Status written = co_await journal_->Append(std::move(change));
+  if (!written.ok() && !has_ended_) Stop();
+  co_return written;
+}
+
+Task<> QueueKeeper::WriteAndReply(v1::QueueChange change, v1::QueueReply reply,
+                                  Resume<v1::QueueReply> resume) {
+  const absl::Status written = co_await Write(std::move(change));
+  resume(written.ok() ? std::move(reply) : QueueErrorReply(written));
 }
 
 v1::QueueChange QueueKeeper::NewChange(v1::QueueChange::Kind kind) const {

@@ -20,10 +20,10 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/container/btree_set.h"
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "server/base/api/task.h"
 #include "server/base/api/timers.h"
 #include "server/base/api/turns.h"
 #include "server/base/api/work_pool.h"
@@ -69,8 +69,6 @@ struct QueueProgress {
 
 class QueueKeeper : public std::enable_shared_from_this<QueueKeeper> {
  public:
-  using Replied = absl::AnyInvocable<void(v1::QueueReply)>;
-
   QueueKeeper(const QueueKeeperParts& parts, const v1::QueueRow& queue,
               KeptQueue kept);
 
@@ -79,10 +77,10 @@ class QueueKeeper : public std::enable_shared_from_this<QueueKeeper> {
   // Whoever waits is told that the queue is kept elsewhere.
   void Stop();
 
-  void Receive(const v1::ReceiveCall& call, Replied done);
-  void Settle(const v1::DeliveriesCall& call, Replied done);
-  // Calls `done` on a thread that must not block.
-  void Inspect(absl::AnyInvocable<void(QueueProgress)> done);
+  // These continue on a thread that must not block.
+  Task<v1::QueueReply> Receive(v1::ReceiveCall call);
+  Task<v1::QueueReply> Settle(v1::DeliveriesCall call);
+  Task<QueueProgress> Inspect();
 
   GroupId group() const { return journal_->group(); }
   StreamId stream() const { return stream_; }
@@ -101,11 +99,11 @@ class QueueKeeper : public std::enable_shared_from_this<QueueKeeper> {
   struct Waiting {
     v1::ReceiveCall call;
     absl::Duration until;  // Monotonic.
-    Replied done;
+    Resume<v1::QueueReply> resume;
   };
-  // Records on their way to whoever waited for some.
-  struct Handing;
-  using HandingPtr = std::shared_ptr<Handing>;
+
+  // The coroutine has the turn from here until it next waits.
+  Task<> TakeTurn();
 
   // These run in turns_.
   void Serve();
@@ -115,15 +113,17 @@ class QueueKeeper : public std::enable_shared_from_this<QueueKeeper> {
   void StopReading();
   // What the stream does not keep any more, the queue does not either.
   void Expire();
-  // Looks up the oldest `count` records of each shard, and then more for as
-  // long as some have expired.
-  void ExpireOldest(size_t count);
+  // Looks up the records in `old`, then the oldest of each shard, and then more
+  // for as long as some have expired.
+  Task<> ExpireOldest(std::vector<QueuePlace> old);
   // While nothing reads ahead, only this notices the records that expire.
-  void LookForGaps(const StreamPtr& stream);
+  Task<> LookForGaps(StreamPtr stream);
   // Closed shards leave the catalog once their records have expired.
   void NoteForgottenShards(const StreamPtr& stream);
   // Moves the queue's positions beyond them.
   void NoteGaps(const std::vector<QueueGap>& gaps);
+  // Notes the records that the gaps had beyond one each.
+  Task<> CountMissed(StreamPtr stream, std::vector<QueueGap> gaps);
   void NoteMissed(v1::QueueChange change);
   // The records, `count` at most, that the next receive gets again.
   std::vector<QueuePlace> NextRedelivery(bool dead, size_t count) const;
@@ -134,16 +134,19 @@ class QueueKeeper : public std::enable_shared_from_this<QueueKeeper> {
   bool ServeFirst(bool dead);
   void GiveNew(Waiting waiting, const std::vector<ReadRecord>& records);
   // Looks the records up in the stream, settles those that have expired, and
-  // calls `then` in a turn.
-  void LookUp(std::vector<QueuePlace> places,
-              absl::AnyInvocable<void(LookedUp)> then);
+  // continues in a turn.
+  Task<LookedUp> LookUp(std::vector<QueuePlace> places);
+  Task<> Redeliver(Waiting waiting, std::vector<QueuePlace> places);
   void GiveAgain(Waiting waiting, LookedUp found);
   // Notes that they are received, and answers once that stands in the journal.
-  void Hand(const HandingPtr& handing);
-  void SettleNow(const v1::DeliveriesCall& call, Replied done);
+  void Hand(Waiting waiting, std::vector<v1::ReceivedRecord> records);
+  void SettleNow(const v1::DeliveriesCall& call, Resume<v1::QueueReply> resume);
   void AnswerLate(absl::Duration now);
   void ArmTimer(absl::Duration now);
-  void Write(v1::QueueChange change, QueueJournal::StatusDone done);
+  // These two append the change in the turn, and continue outside it.
+  Task<absl::Status> Write(v1::QueueChange change);
+  Task<> WriteAndReply(v1::QueueChange change, v1::QueueReply reply,
+                       Resume<v1::QueueReply> resume);
   absl::Status Check(const v1::DeliveriesCall& call,
                      const v1::Delivery& delivery) const;
   int64_t NowMs() const;  // By the queue's clock.

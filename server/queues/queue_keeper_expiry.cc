@@ -41,56 +41,52 @@ void QueueKeeper::Expire() {
       was_trimmed ||
       now - expired_at_ >= std::min(kExpiryPeriod, stream->retention / 20);
   may_have_gaps_ |= is_due;
-  LookForGaps(stream);
+  Start(LookForGaps(stream));
   if (!is_due) return;
   expired_at_ = now;
   // They arrived before they were received.
   std::vector<QueuePlace> old =
       state_.ReceivedBefore(stream->TrimHorizonMs(parts_.clock->ExpiryNow()));
-  if (old.empty()) return ExpireOldest(1);
-  LookUp(std::move(old), [this](const LookedUp&) { ExpireOldest(1); });
+  Start(ExpireOldest(std::move(old)));
 }
 
-// A record that was first received late expires long before that time does.
-void QueueKeeper::ExpireOldest(size_t count) {
-  std::vector<QueuePlace> oldest =
-      state_.OldestOfEachShard(count, /*with_dead_letters=*/true);
-  if (oldest.empty() || has_ended_) return;
-  LookUp(std::move(oldest), [this, count](const LookedUp& found) {
-    if (found.expired.size() < count) return;
-    ExpireOldest(std::min(count * 4, kExpiryStepMax));
-  });
+Task<> QueueKeeper::ExpireOldest(std::vector<QueuePlace> old) {
+  if (!old.empty()) co_await LookUp(std::move(old));
+  // A record that was first received late expires long before that time does.
+  for (size_t count = 1;; count = std::min(count * 4, kExpiryStepMax)) {
+    std::vector<QueuePlace> oldest =
+        state_.OldestOfEachShard(count, /*with_dead_letters=*/true);
+    if (oldest.empty() || has_ended_) co_return;
+    const LookedUp found = co_await LookUp(std::move(oldest));
+    if (found.expired.size() < count) co_return;
+  }
 }
 
-void QueueKeeper::LookForGaps(const StreamPtr& stream) {
+Task<> QueueKeeper::LookForGaps(StreamPtr stream) {
   if (!may_have_gaps_ || is_looking_for_gaps_ || source_ != nullptr ||
       parts_.clock->MonotonicNow() < looks_for_gaps_at_)
-    return;
+    co_return;
   may_have_gaps_ = false;
   is_looking_for_gaps_ = true;
   std::map<ShardIndex, Counter> positions;
   for (const Shard& shard : stream->shards)
     positions[shard.index] = ExpectedPosition(state_, shard, created_ms_);
-  parts_.far_pool->Schedule([self = shared_from_this(), stream,
-                             positions = std::move(positions)] {
-    bool is_complete = true;
-    std::vector<QueueGap> gaps =
-        self->gap_finder_.Find(*stream, positions, &is_complete);
-    self->turns_.Take([self, is_complete, gaps = std::move(gaps)]() mutable {
-      self->is_looking_for_gaps_ = false;
-      self->may_have_gaps_ |= !is_complete || self->source_ != nullptr;
-      if (!is_complete) {
-        self->looks_for_gaps_at_ =
-            self->parts_.clock->MonotonicNow() + kGapSearchPause;
-      }
-      // A source finds them itself.
-      if (self->source_ != nullptr) return;
-      std::erase_if(gaps, [&self](const QueueGap& gap) {
-        return self->state_.NextOf(gap.shard) > gap.from;
-      });
-      self->NoteGaps(gaps);
-    });
+  const auto self = shared_from_this();
+  co_await parts_.far_pool->Enter();
+  bool is_complete = true;
+  std::vector<QueueGap> gaps =
+      gap_finder_.Find(*stream, positions, &is_complete);
+  co_await TakeTurn();
+  is_looking_for_gaps_ = false;
+  may_have_gaps_ |= !is_complete || source_ != nullptr;
+  if (!is_complete)
+    looks_for_gaps_at_ = parts_.clock->MonotonicNow() + kGapSearchPause;
+  // A source finds them itself.
+  if (source_ != nullptr) co_return;
+  std::erase_if(gaps, [this](const QueueGap& gap) {
+    return state_.NextOf(gap.shard) > gap.from;
   });
+  NoteGaps(gaps);
 }
 
 void QueueKeeper::NoteForgottenShards(const StreamPtr& stream) {
@@ -126,17 +122,19 @@ void QueueKeeper::NoteGaps(const std::vector<QueueGap>& gaps) {
   // One for each gap is in the journal before any later record is delivered.
   change.set_missed(missed.size());
   NoteMissed(std::move(change));
-  parts_.far_pool->Schedule(
-      [self = shared_from_this(), stream, missed = std::move(missed)] {
-        const uint64_t further =
-            CountFurtherRecords(self->parts_.reader->logs(), *stream, missed);
-        if (further == 0) return;
-        self->turns_.Take([self, further] {
-          auto more = self->NewChange(v1::QueueChange::KIND_SETTLED);
-          more.set_missed(further);
-          if (!self->has_ended_) self->NoteMissed(std::move(more));
-        });
-      });
+  Start(CountMissed(stream, std::move(missed)));
+}
+
+Task<> QueueKeeper::CountMissed(StreamPtr stream, std::vector<QueueGap> gaps) {
+  const auto self = shared_from_this();
+  co_await parts_.far_pool->Enter();
+  const uint64_t further =
+      CountFurtherRecords(parts_.reader->logs(), *stream, gaps);
+  if (further == 0) co_return;
+  co_await TakeTurn();
+  v1::QueueChange more = NewChange(v1::QueueChange::KIND_SETTLED);
+  more.set_missed(further);
+  if (!has_ended_) NoteMissed(std::move(more));
 }
 
 void QueueKeeper::NoteMissed(v1::QueueChange change) {
@@ -149,7 +147,7 @@ void QueueKeeper::NoteMissed(v1::QueueChange change) {
         "acknowledged; `trireme queue describe` shows how many"));
   }
   state_.Apply(change);
-  Write(std::move(change), [](const absl::Status&) {});
+  Start(Write(std::move(change)), [](const absl::Status&) {});
 }
 
 bool QueueKeeper::HasMissed() const {
@@ -158,30 +156,21 @@ bool QueueKeeper::HasMissed() const {
          absl::Milliseconds(NowMs() - known.missed_ms) < kMissedProblemLife;
 }
 
-void QueueKeeper::LookUp(std::vector<QueuePlace> places,
-                         absl::AnyInvocable<void(LookedUp)> then) {
-  auto settle = [self = shared_from_this(),
-                 then = std::move(then)](LookedUp found) mutable {
-    if (!found.expired.empty()) {
-      v1::QueueChange settled = self->NewChange(v1::QueueChange::KIND_SETTLED);
-      for (const QueuePlace& place : found.expired) {
-        AddPlace(place, &settled);
-        const OpenRecord* const open = self->state_.Find(place);
-        if (open != nullptr && !open->is_dead)
-          settled.set_missed(settled.missed() + 1);
-      }
-      self->NoteMissed(std::move(settled));
-    }
-    then(std::move(found));
-  };
-  lookup_.Find(stream_, std::move(places), kReplyBytes,
-               [self = shared_from_this(),
-                settle = std::move(settle)](LookedUp found) mutable {
-                 self->turns_.Take([settle = std::move(settle),
-                                    found = std::move(found)]() mutable {
-                   settle(std::move(found));
-                 });
-               });
+Task<LookedUp> QueueKeeper::LookUp(std::vector<QueuePlace> places) {
+  const auto self = shared_from_this();
+  LookedUp found =
+      co_await lookup_.Find(stream_, std::move(places), kReplyBytes);
+  co_await TakeTurn();
+  if (found.expired.empty()) co_return found;
+  v1::QueueChange settled = NewChange(v1::QueueChange::KIND_SETTLED);
+  for (const QueuePlace& place : found.expired) {
+    AddPlace(place, &settled);
+    const OpenRecord* const open = state_.Find(place);
+    if (open != nullptr && !open->is_dead)
+      settled.set_missed(settled.missed() + 1);
+  }
+  NoteMissed(std::move(settled));
+  co_return found;
 }
 
 }  // namespace trireme

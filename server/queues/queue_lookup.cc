@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "server/base/api/replica_tasks.h"
+
 namespace trireme {
 namespace {
 
@@ -24,63 +26,50 @@ v1::ReceivedRecord MessageOf(const QueuePlace& place,
   return message;
 }
 
-struct QueueLookup::Call {
-  StreamId stream;
-  std::vector<QueuePlace> places;
-  size_t bytes_max = 0;
-  Done done;
-  bool catalog_is_current = false;
-};
-
-void QueueLookup::Find(StreamId stream, std::vector<QueuePlace> places,
-                       size_t bytes_max, Done done) const {
-  Schedule(std::make_shared<Call>(
-      Call{stream, std::move(places), bytes_max, std::move(done)}));
+Task<LookedUp> QueueLookup::Find(StreamId stream,
+                                 std::vector<QueuePlace> places,
+                                 size_t bytes_max) const {
+  co_await PoolFor(stream, places)->Enter();
+  LookedUp found = Read(stream, places, bytes_max);
+  if (found.expired.empty()) co_return found;
+  // A lagging catalog may lack a new shard, which looks like one that has
+  // expired. So nothing counts as expired before a read barrier on the meta
+  // group.
+  const absl::Status fresh = co_await PassBarrier(
+      replicas_, kMetaGroup, RequestContext(clock_, kCatalogTimeout));
+  if (fresh.ok()) {
+    co_await PoolFor(stream, places)->Enter();
+    co_return Read(stream, places, bytes_max);
+  }
+  found.expired.clear();
+  found.must_retry = true;
+  co_await pool_->Enter();
+  co_return found;
 }
 
-void QueueLookup::Schedule(std::shared_ptr<Call> call) const {
-  const auto stream = catalog_->Find(call->stream);
+WorkPool* QueueLookup::PoolFor(StreamId id,
+                               const std::vector<QueuePlace>& places) const {
+  const auto stream = catalog_->Find(id);
   WorkPool* pool = pool_;
-  for (const QueuePlace& place : call->places) {
+  for (const QueuePlace& place : places) {
     const Shard* const shard =
         stream == nullptr ? nullptr : stream->FindShard(place.shard);
     if (shard != nullptr)
       pool =
           reader_->PoolFor(stream->id, *shard, place.counter, pool, far_pool_);
   }
-  pool->Schedule(
-      [lookup = *this, call = std::move(call)] { lookup.Run(call); });
+  return pool;
 }
 
-// A lagging catalog may lack a new shard, which looks like one that has
-// expired. So nothing counts as expired before a read barrier on the meta
-// group.
-void QueueLookup::Run(std::shared_ptr<Call> call) const {
-  LookedUp found = Read(*call);
-  if (found.expired.empty() || call->catalog_is_current)
-    return call->done(std::move(found));
-  replicas_->ReadBarrier(
-      {kMetaGroup, kCatalogTimeout,
-       [lookup = *this, call = std::move(call),
-        found = std::move(found)](const absl::Status& fresh) mutable {
-         call->catalog_is_current = fresh.ok();
-         if (fresh.ok()) return lookup.Schedule(call);
-         found.expired.clear();
-         found.must_retry = true;
-         lookup.pool_->Schedule([call, found = std::move(found)]() mutable {
-           call->done(std::move(found));
-         });
-       }});
-}
-
-LookedUp QueueLookup::Read(const Call& call) const {
-  const auto stream = catalog_->Find(call.stream);
+LookedUp QueueLookup::Read(StreamId id, const std::vector<QueuePlace>& places,
+                           size_t bytes_max) const {
+  const auto stream = catalog_->Find(id);
   LookedUp found;
   // For each shard, the counters that the last read passed over: [from, to).
   std::map<ShardIndex, std::pair<Counter, Counter>> passed;
   size_t bytes = 0;
-  for (const QueuePlace& place : call.places) {
-    if (bytes >= call.bytes_max) break;
+  for (const QueuePlace& place : places) {
+    if (bytes >= bytes_max) break;
     const Shard* const shard =
         stream == nullptr ? nullptr : stream->FindShard(place.shard);
     auto& [from, to] = passed[place.shard];

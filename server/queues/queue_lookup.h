@@ -5,15 +5,15 @@
 #ifndef TRIREME_SERVER_QUEUES_QUEUE_LOOKUP_H_
 #define TRIREME_SERVER_QUEUES_QUEUE_LOOKUP_H_
 
-#include <memory>
 #include <vector>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "replication/replicas.h"
 #include "server/base/api/record_encoding.h"
+#include "server/base/api/task.h"
 #include "server/base/api/work_pool.h"
 #include "server/streams/reading/shard_reader.h"
+#include "storage/base/clock.h"
 #include "storage/catalog/catalog.h"
 #include "storage/queues/queue_state.h"
 #include "trireme/internal/queue_calls.pb.h"
@@ -35,29 +35,26 @@ v1::ReceivedRecord MessageOf(const QueuePlace& place,
 
 class QueueLookup {
  public:
-  using Done = absl::AnyInvocable<void(LookedUp)>;
-
   // All pointers must outlive the lookups. `far_pool` waits for other cells.
   QueueLookup(const Catalog* catalog, const ShardReader* reader,
-              Replicas* replicas, WorkPool* pool, WorkPool* far_pool)
+              Replicas* replicas, WorkPool* pool, WorkPool* far_pool,
+              const Clock* clock)
       : catalog_(catalog),
         reader_(reader),
         replicas_(replicas),
         pool_(pool),
-        far_pool_(far_pool) {}
+        far_pool_(far_pool),
+        clock_(clock) {}
 
-  // Stops once the records found have `bytes_max` of data. Calls `done` on a
-  // pool.
-  void Find(StreamId stream, std::vector<QueuePlace> places, size_t bytes_max,
-            Done done) const;
+  // Stops once the records found have `bytes_max` of data. Continues on a pool.
+  Task<LookedUp> Find(StreamId stream, std::vector<QueuePlace> places,
+                      size_t bytes_max) const;
 
  private:
-  struct Call;
-
-  void Schedule(std::shared_ptr<Call> call) const;
-  void Run(std::shared_ptr<Call> call) const;
+  WorkPool* PoolFor(StreamId id, const std::vector<QueuePlace>& places) const;
   // Blocks. It goes by the catalog of this node, however old that is.
-  LookedUp Read(const Call& call) const;
+  LookedUp Read(StreamId id, const std::vector<QueuePlace>& places,
+                size_t bytes_max) const;
 
   // Set at construction.
   const Catalog* const catalog_;
@@ -65,6 +62,7 @@ class QueueLookup {
   Replicas* const replicas_;
   WorkPool* const pool_;
   WorkPool* const far_pool_;
+  const Clock* const clock_;
 };
 
 }  // namespace trireme

@@ -59,6 +59,44 @@ absl::Status CheckQueueStart(absl::Time start, absl::Time now) {
                                                  absl::UTCTimeZone())));
 }
 
+absl::StatusOr<Queue> NewQueue(const CreateQueueRequest& request,
+                               absl::Time now) {
+  Violations violations;
+  if (!request.tags.empty()) CheckTags(request.tags, &violations);
+  RETURN_IF_ERROR(CheckResourceName("queueName", request.name));
+  RETURN_IF_ERROR(violations.ToStatus());
+  RETURN_IF_ERROR(CheckTagTexts(request.tags));
+  if (request.timestamp.has_value() !=
+      (request.start == QueueStartKind::kAtTimestamp)) {
+    return MakeError(ErrorReason::kValidation,
+                     "the starting position AT_TIMESTAMP requires a "
+                     "timestamp, and the other positions do not allow one");
+  }
+  Queue queue{NewOutletId(), {}};
+  queue.row.set_name(std::string(request.name));
+  queue.row.mutable_start()->set_kind(static_cast<uint32_t>(request.start));
+  if (request.timestamp.has_value()) {
+    RETURN_IF_ERROR(CheckQueueStart(*request.timestamp, now));
+    queue.row.mutable_start()->set_timestamp_ms(
+        absl::ToUnixMillis(*request.timestamp));
+  }
+  *queue.row.mutable_settings() = request.settings;
+  for (const auto& [key, value] : request.tags)
+    (*queue.row.mutable_tags())[key] = value;
+  return queue;
+}
+
+v1::NodeCall ForwardedQueueCall(const v1::QueueCall& call, GroupId home) {
+  v1::NodeCall forwarded;
+  forwarded.set_group(home.value());
+  *forwarded.mutable_queue_call() = call;
+  if (call.receive().wait_ms() > kForwardedWaitMsMax) {
+    forwarded.mutable_queue_call()->mutable_receive()->set_wait_ms(
+        kForwardedWaitMsMax);
+  }
+  return forwarded;
+}
+
 v1::QueueReply ShuttingDownReply() {
   return QueueErrorReply(
       MakeError(ErrorReason::kNoLeader,
@@ -83,41 +121,9 @@ v1::QueueReply QueueReplyIn(v1::NodeReply response, const v1::QueueCall& call) {
   return std::move(reply);
 }
 
-struct QueueOperations::Call {
-  v1::QueueCall message;
-  absl::Duration until;  // Monotonic. When it may be answered with nothing.
-  absl::Duration deadline;
-  QueueKeeper::Replied done;
-  bool has_refreshed = false;  // The table of queues, on this node.
-};
-
-void QueueOperations::Create(const CreateQueueRequest& request,
-                             absl::Duration timeout, Done<FoundQueue> done) {
-  Violations violations;
-  if (!request.tags.empty()) CheckTags(request.tags, &violations);
-  absl::Status checked = CheckResourceName("queueName", request.name);
-  if (checked.ok()) checked = violations.ToStatus();
-  if (checked.ok()) checked = CheckTagTexts(request.tags);
-  if (checked.ok() && request.timestamp.has_value() !=
-                          (request.start == QueueStartKind::kAtTimestamp)) {
-    checked = MakeError(ErrorReason::kValidation,
-                        "the starting position AT_TIMESTAMP requires a "
-                        "timestamp, and the other positions do not allow one");
-  }
-  if (checked.ok() && request.timestamp.has_value())
-    checked = CheckQueueStart(*request.timestamp, parts_.clock->WallNow());
-  if (!checked.ok()) return done(std::move(checked));
-
-  Queue queue{NewOutletId(), {}};
-  queue.row.set_name(std::string(request.name));
-  queue.row.mutable_start()->set_kind(static_cast<uint32_t>(request.start));
-  if (request.timestamp.has_value()) {
-    queue.row.mutable_start()->set_timestamp_ms(
-        absl::ToUnixMillis(*request.timestamp));
-  }
-  *queue.row.mutable_settings() = request.settings;
-  for (const auto& [key, value] : request.tags)
-    (*queue.row.mutable_tags())[key] = value;
+Task<absl::StatusOr<FoundQueue>> QueueOperations::Create(
+    CreateQueueRequest request, RequestContext context) {
+  CO_ASSIGN_OR_RETURN(Queue queue, NewQueue(request, parts_.clock->WallNow()));
   const auto check = [this](const Stream& stream,
                             const std::vector<Queue>& queues) {
     if (parts_.limits.LimitsStream(stream.name) &&
@@ -133,24 +139,22 @@ void QueueOperations::Create(const CreateQueueRequest& request,
     return CheckRoom(queues, stream,
                      has_commitment ? kConsumersMaxCommitted : kConsumersMax);
   };
-  Add(std::move(queue), request.stream,
-      request.start == QueueStartKind::kLatest, check, timeout,
-      std::move(done));
+  co_return co_await Add(std::move(queue), request.stream,
+                         request.start == QueueStartKind::kLatest, check,
+                         context);
 }
 
-void QueueOperations::Update(const UpdateQueueRequest& request,
-                             absl::Duration timeout, Done<FoundQueue> done) {
-  Change(
-      request.arn,
-      [timeout_s = request.visibility_timeout_s,
-       receives_max = request.receives_max](v1::QueueRow* row) {
-        v1::QueueSettings& settings = *row->mutable_settings();
-        if (timeout_s.has_value())
-          settings.set_visibility_timeout_s(*timeout_s);
-        if (receives_max.has_value()) settings.set_receives_max(*receives_max);
-        return absl::OkStatus();
-      },
-      timeout, std::move(done));
+Task<absl::StatusOr<FoundQueue>> QueueOperations::Update(
+    UpdateQueueRequest request, RequestContext context) {
+  const auto change = [&request](v1::QueueRow* row) {
+    v1::QueueSettings& settings = *row->mutable_settings();
+    if (request.visibility_timeout_s.has_value())
+      settings.set_visibility_timeout_s(*request.visibility_timeout_s);
+    if (request.receives_max.has_value())
+      settings.set_receives_max(*request.receives_max);
+    return absl::OkStatus();
+  };
+  co_return co_await Change(request.arn, change, context);
 }
 
 std::string QueueOperations::HandleOf(const std::string& queue, bool dead,
@@ -183,33 +187,26 @@ GroupId QueueOperations::GroupOf(absl::string_view arn) const {
   return queue ? parts_.kept->HomeOf(queue->row) : kMetaGroup;
 }
 
-void QueueOperations::Receive(const ReceiveRequest& request,
-                              Done<std::vector<QueueRecord>> done) {
-  const absl::StatusOr<std::string> id = Resolve(request.arn);
-  if (!id.ok()) return done(id.status());
-  const absl::Duration now = parts_.clock->MonotonicNow();
-  auto call = std::make_shared<Call>();
-  call->until = now + request.wait;
-  call->deadline = call->until + kKeeperPatience;
-  call->message.set_queue(*id);
-  v1::ReceiveCall& receive = *call->message.mutable_receive();
+Task<absl::StatusOr<std::vector<QueueRecord>>> QueueOperations::Receive(
+    ReceiveRequest request) {
+  CO_ASSIGN_OR_RETURN(const std::string id, Resolve(request.arn));
+  v1::QueueCall call;
+  call.set_queue(id);
+  v1::ReceiveCall& receive = *call.mutable_receive();
   receive.set_dead(request.dead);
   receive.set_records_max(static_cast<uint32_t>(
       request.limit == 0 ? kQueueBatchMax : request.limit));
   if (request.visibility_timeout_s.has_value())
     receive.set_visibility_timeout_s(*request.visibility_timeout_s);
-  call->done = [this, id = *id, dead = request.dead,
-                done = std::move(done)](v1::QueueReply reply) mutable {
-    absl::Status failed = FromMessage(reply.error());
-    if (!failed.ok()) return done(std::move(failed));
-    std::vector<QueueRecord> records;
-    for (v1::ReceivedRecord& record : *reply.mutable_records()) {
-      std::string handle = HandleOf(id, dead, record.delivery());
-      records.push_back({std::move(handle), std::move(record)});
-    }
-    done(std::move(records));
-  };
-  Send(call);
+  const RequestContext context(parts_.clock, request.wait + kKeeperPatience);
+  v1::QueueReply reply = co_await Send(std::move(call), context);
+  CO_RETURN_IF_ERROR(FromMessage(reply.error()));
+  std::vector<QueueRecord> records;
+  for (v1::ReceivedRecord& record : *reply.mutable_records()) {
+    std::string handle = HandleOf(id, request.dead, record.delivery());
+    records.push_back({std::move(handle), std::move(record)});
+  }
+  co_return records;
 }
 
 void QueueOperations::GiveBack(absl::string_view arn, bool dead,
@@ -221,116 +218,87 @@ void QueueOperations::GiveBack(absl::string_view arn, bool dead,
   for (const QueueRecord& record : records)
     request.entries.push_back({record.receipt_handle});
   if (request.entries.empty()) return;
-  // If it fails, they are given again after their time.
-  Settle(request, kKeeperPatience,
-         [](const absl::StatusOr<std::vector<absl::Status>>&) {});
+  // If it fails, they are given again after their time. Settle is done with the
+  // request's views before it first waits.
+  Start(
+      Settle(std::move(request), RequestContext(parts_.clock, kKeeperPatience)),
+      [](const absl::StatusOr<std::vector<absl::Status>>&) {});
 }
 
-void QueueOperations::Settle(const DeliveriesRequest& request,
-                             absl::Duration timeout,
-                             Done<std::vector<absl::Status>> done) {
-  const absl::StatusOr<std::string> id = Resolve(request.arn);
-  if (!id.ok()) return done(id.status());
-  auto call = std::make_shared<Call>();
-  call->until = call->deadline = parts_.clock->MonotonicNow() + timeout;
-  call->message.set_queue(*id);
-  v1::DeliveriesCall& deliveries = *call->message.mutable_deliveries();
+Task<absl::StatusOr<std::vector<absl::Status>>> QueueOperations::Settle(
+    DeliveriesRequest request, RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const std::string id, Resolve(request.arn));
+  v1::QueueCall call;
+  call.set_queue(id);
+  v1::DeliveriesCall& deliveries = *call.mutable_deliveries();
   deliveries.set_kind(request.kind);
   deliveries.set_dead(request.dead);
   std::vector<absl::Status> outcomes;
   for (const DeliveryEntry& entry : request.entries) {
-    const auto delivery = ReadHandle(*id, request.dead, entry);
+    const auto delivery = ReadHandle(id, request.dead, entry);
     outcomes.push_back(delivery.status());
     if (delivery.ok()) *deliveries.add_deliveries() = *delivery;
   }
-  call->done = [outcomes = std::move(outcomes),
-                done = std::move(done)](const v1::QueueReply& reply) mutable {
-    absl::Status failed = FromMessage(reply.error());
-    if (!failed.ok()) return done(std::move(failed));
-    int next = 0;
-    for (absl::Status& outcome : outcomes) {
-      if (outcome.ok()) outcome = FromMessage(reply.outcomes(next++));
+  const v1::QueueReply reply = co_await Send(std::move(call), context);
+  CO_RETURN_IF_ERROR(FromMessage(reply.error()));
+  int next = 0;
+  for (absl::Status& outcome : outcomes) {
+    if (outcome.ok()) outcome = FromMessage(reply.outcomes(next++));
+  }
+  co_return outcomes;
+}
+
+Task<absl::StatusOr<v1::MeasuredBacklog>> QueueOperations::MeasureBacklog(
+    absl::string_view arn, RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const std::string id, Resolve(arn));
+  v1::QueueCall call;
+  call.set_queue(id);
+  call.mutable_backlog();
+  v1::QueueReply reply = co_await Send(std::move(call), context);
+  CO_RETURN_IF_ERROR(FromMessage(reply.error()));
+  co_return std::move(*reply.mutable_backlog());
+}
+
+Task<v1::QueueReply> QueueOperations::Send(v1::QueueCall call,
+                                           RequestContext context) {
+  bool has_refreshed = false;  // The table of queues, on this node.
+  while (true) {
+    if (call.has_receive() && parts_.kept->has_stopped())
+      co_return ShuttingDownReply();
+    const std::optional<Queue> queue = parts_.queues->Find(call.queue());
+    // It may have been created a moment ago, through another node.
+    if (!queue && !std::exchange(has_refreshed, true)) {
+      const absl::Status fresh = co_await router_->Refresh(context);
+      if (!fresh.ok()) co_return QueueErrorReply(fresh);
+      continue;
     }
-    done(std::move(outcomes));
-  };
-  Send(call);
-}
-
-void QueueOperations::MeasureBacklog(absl::string_view arn,
-                                     absl::Duration timeout,
-                                     Done<v1::MeasuredBacklog> done) {
-  const absl::StatusOr<std::string> id = Resolve(arn);
-  if (!id.ok()) return done(id.status());
-  auto call = std::make_shared<Call>();
-  call->until = call->deadline = parts_.clock->MonotonicNow() + timeout;
-  call->message.set_queue(*id);
-  call->message.mutable_backlog();
-  call->done = [done = std::move(done)](v1::QueueReply reply) mutable {
-    absl::Status failed = FromMessage(reply.error());
-    if (!failed.ok()) return done(std::move(failed));
-    done(std::move(*reply.mutable_backlog()));
-  };
-  Send(call);
-}
-
-void QueueOperations::Send(const std::shared_ptr<Call>& call) {
-  if (call->message.has_receive() && parts_.kept->has_stopped())
-    return call->done(ShuttingDownReply());
-  const std::optional<Queue> queue = parts_.queues->Find(call->message.queue());
-  // It may have been created a moment ago, through another node.
-  if (!queue && !std::exchange(call->has_refreshed, true)) {
-    return router_->Refresh(call->deadline - parts_.clock->MonotonicNow(),
-                            [this, call](const absl::Status& fresh) {
-                              if (!fresh.ok())
-                                return call->done(QueueErrorReply(fresh));
-                              Send(call);
-                            });
+    if (!queue || queue->status() == OutletStatus::kDeleting) {
+      co_return QueueErrorReply(OutletNotFound(
+          kQueueKind, OutletArn(kQueueKind, router_->account(), call.queue())));
+    }
+    // The deadline of a receive is kKeeperPatience after the end of its wait.
+    if (call.has_receive()) {
+      call.mutable_receive()->set_wait_ms(absl::ToInt64Milliseconds(std::max(
+          context.TimeLeft() - kKeeperPatience, absl::ZeroDuration())));
+    }
+    const GroupId home = parts_.kept->HomeOf(queue->row);
+    v1::QueueReply reply;
+    if (parts_.kept->IsKeptHere(home) || parts_.nodes == nullptr) {
+      reply = co_await parts_.kept->Call(call);
+    } else {
+      absl::StatusOr<v1::NodeReply> sent =
+          co_await parts_.nodes->Send(ForwardedQueueCall(call, home), context);
+      if (!sent.ok()) co_return QueueErrorReply(sent.status());
+      reply = QueueReplyIn(*std::move(sent), call);
+      const bool was_part = call.receive().wait_ms() > kForwardedWaitMsMax;
+      if (was_part && reply.records().empty() && !reply.has_error()) continue;
+    }
+    if (reply.error().reason() != static_cast<uint32_t>(ErrorReason::kNoLeader))
+      co_return reply;
+    if (parts_.kept->has_stopped()) co_return ShuttingDownReply();
+    if (context.TimeLeft() <= kKeeperPause) co_return reply;
+    co_await parts_.timers->Sleep(kKeeperPause);
   }
-  if (!queue || queue->status() == OutletStatus::kDeleting) {
-    return call->done(QueueErrorReply(OutletNotFound(
-        kQueueKind,
-        OutletArn(kQueueKind, router_->account(), call->message.queue()))));
-  }
-  const absl::Duration now = parts_.clock->MonotonicNow();
-  if (call->message.has_receive()) {
-    call->message.mutable_receive()->set_wait_ms(absl::ToInt64Milliseconds(
-        std::max(call->until - now, absl::ZeroDuration())));
-  }
-  const GroupId home = parts_.kept->HomeOf(queue->row);
-  if (parts_.kept->IsKeptHere(home) || parts_.nodes == nullptr) {
-    return parts_.kept->Call(call->message, [this, call](v1::QueueReply reply) {
-      OnReply(call, std::move(reply));
-    });
-  }
-  v1::NodeCall forwarded;
-  forwarded.set_group(home.value());
-  *forwarded.mutable_queue_call() = call->message;
-  const bool is_part = call->message.receive().wait_ms() > kForwardedWaitMsMax;
-  if (is_part) {
-    forwarded.mutable_queue_call()->mutable_receive()->set_wait_ms(
-        kForwardedWaitMsMax);
-  }
-  parts_.nodes->Send(
-      forwarded, call->deadline - now,
-      [this, call, is_part](absl::StatusOr<v1::NodeReply> sent) {
-        if (!sent.ok()) return call->done(QueueErrorReply(sent.status()));
-        v1::QueueReply reply = QueueReplyIn(*std::move(sent), call->message);
-        if (is_part && reply.records().empty() && !reply.has_error())
-          return Send(call);
-        OnReply(call, std::move(reply));
-      });
-}
-
-void QueueOperations::OnReply(const std::shared_ptr<Call>& call,
-                              v1::QueueReply reply) {
-  const bool has_no_keeper =
-      reply.error().reason() == static_cast<uint32_t>(ErrorReason::kNoLeader);
-  if (has_no_keeper && parts_.kept->has_stopped())
-    return call->done(ShuttingDownReply());
-  if (!has_no_keeper ||
-      parts_.clock->MonotonicNow() + kKeeperPause >= call->deadline)
-    return call->done(std::move(reply));
-  parts_.timers->After(kKeeperPause, [this, call] { Send(call); });
 }
 
 }  // namespace trireme

@@ -71,9 +71,8 @@ class QueueOperations : public OutletOperations<Queue> {
 
  private:
   // Sends the call to the queue's owner, and again while there is none and time
-  // is left. A receive may return nothing after `wait`.
-  Task<v1::QueueReply> Send(v1::QueueCall call, absl::Duration wait,
-                            RequestContext context);
+  // is left.
+  Task<v1::QueueReply> Send(v1::QueueCall call, RequestContext context);
   std::string HandleOf(const std::string& queue, bool dead,
                        const v1::Delivery& delivery) const;
   absl::StatusOr<v1::Delivery> ReadHandle(const std::string& queue, bool dead,

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "server/base/api/await.h"
+#include "server/base/api/replica_tasks.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 
@@ -14,21 +15,16 @@ constexpr size_t kJournalReadBytes = 4u << 20;
 }  // namespace
 
 absl::Status QueueSteps::UpdateRow(RowChange change) {
-  return Await<absl::Status>([&](auto done) {
-    queues_->Update(queue_, std::move(change), kTimeout, std::move(done));
-  });
+  return Await(queues_->Update(queue_, std::move(change), NewContext()));
 }
 
 ProposalOutcome QueueSteps::Propose(GroupId group,
                                     std::shared_ptr<const ProposalBody> body) {
-  return Await<ProposalOutcome>([&](auto done) {
-    replicas_->Propose({group, std::move(body), kTimeout, std::move(done)});
-  });
+  return Await(trireme::Propose(replicas_, {group, std::move(body), kTimeout}));
 }
 
 absl::Status QueueSteps::AwaitFresh(const std::vector<LogPlace>& places) const {
-  return Await<absl::Status>(
-      [&](auto done) { logs_->AwaitFresh(places, kTimeout, std::move(done)); });
+  return Await(logs_->AwaitFresh(places, NewContext()));
 }
 
 absl::Status QueueSteps::Read(const LogPlace& place, TakeBatch take) {

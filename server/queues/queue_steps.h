@@ -8,23 +8,24 @@
 
 #include "absl/time/time.h"
 #include "replication/replicas.h"
+#include "server/base/api/request_context.h"
 #include "server/queues/queue_takeover.h"
 #include "server/streams/reading/shard_logs.h"
 #include "server/streams/tables/outlet_table.h"
+#include "storage/base/clock.h"
 
 namespace trireme {
 
 class QueueSteps : public TakeoverSteps {
  public:
-  static constexpr absl::Duration kTimeout = absl::Seconds(5);  // Of each.
-
   // All pointers must outlive it.
   QueueSteps(std::string queue, const QueueTable* queues, Replicas* replicas,
-             const ShardLogs* logs)
+             const ShardLogs* logs, const Clock* clock)
       : queue_(std::move(queue)),
         queues_(queues),
         replicas_(replicas),
-        logs_(logs) {}
+        logs_(logs),
+        clock_(clock) {}
 
   absl::Status UpdateRow(RowChange change) override;
   ProposalOutcome Propose(GroupId group,
@@ -32,13 +33,18 @@ class QueueSteps : public TakeoverSteps {
   absl::Status Read(const LogPlace& place, TakeBatch take) override;
   // When what is read has all that was acknowledged before.
   absl::Status AwaitFresh(const std::vector<LogPlace>& places) const;
+  // For one step.
+  RequestContext NewContext() const { return {clock_, kTimeout}; }
 
  private:
+  static constexpr absl::Duration kTimeout = absl::Seconds(5);
+
   // Set at construction.
   const std::string queue_;
   const QueueTable* const queues_;
   Replicas* const replicas_;
   const ShardLogs* const logs_;
+  const Clock* const clock_;
 };
 
 }  // namespace trireme

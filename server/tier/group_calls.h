@@ -3,13 +3,16 @@
 #ifndef TRIREME_SERVER_TIER_GROUP_CALLS_H_
 #define TRIREME_SERVER_TIER_GROUP_CALLS_H_
 
-#include <string>
-
 #include "absl/status/status.h"
 #include "replication/replicas.h"
+#include "server/base/api/task.h"
 #include "storage/base/monotonic_event.h"
 
 namespace trireme {
+
+namespace v1 {
+class Command;
+}
 
 class GroupCalls {
  public:
@@ -20,12 +23,10 @@ class GroupCalls {
   // Returns once this node has applied all that the group had committed.
   absl::Status CatchUp(GroupId group) const;
   // After an error, the command may still take effect.
-  absl::Status Propose(GroupId group, const std::string& command) const;
+  absl::Status Propose(GroupId group, const v1::Command& command) const;
 
  private:
-  struct Call;
-
-  absl::Status Wait(Call& call) const;
+  absl::Status Wait(Task<absl::Status> task) const;
 
   // Set at construction.
   Replicas* const replicas_;

@@ -163,8 +163,7 @@ absl::Status TierMarker::WriteRow(const std::string& marker) const {
     v1::Command create;
     create.mutable_tables()->mutable_create_table()->set_name(
         std::string(kNodeTable));
-    const absl::Status created =
-        groups_.Propose(kMetaGroup, create.SerializeAsString());
+    const absl::Status created = groups_.Propose(kMetaGroup, create);
     if (ReasonOf(created) != ErrorReason::kResourceInUse)
       RETURN_IF_ERROR(created);
     RETURN_IF_ERROR(groups_.CatchUp(kMetaGroup));
@@ -183,7 +182,7 @@ absl::Status TierMarker::WriteRow(const std::string& marker) const {
   write.set_key(std::string(kTierMarkerKey));
   write.set_version(place.version);
   write.set_put(row.SerializeAsString());
-  RETURN_IF_ERROR(groups_.Propose(kMetaGroup, command.SerializeAsString()));
+  RETURN_IF_ERROR(groups_.Propose(kMetaGroup, command));
   return groups_.CatchUp(kMetaGroup);
 }
 

@@ -92,8 +92,7 @@ class TierUploader::Slice {
     v1::Command command;
     command.set_register_tier_object(writer_->object().Encode());
     writer_.reset();
-    RETURN_IF_ERROR(
-        uploader_.groups_.Propose(place_.group, command.SerializeAsString()));
+    RETURN_IF_ERROR(uploader_.groups_.Propose(place_.group, command));
     on_object_();
     return absl::OkStatus();
   }

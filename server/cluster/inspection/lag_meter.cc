@@ -216,9 +216,8 @@ LagMeter::DownGroups LagMeter::AskOtherCells(const Streams& streams) const {
   DownGroups down;
   for (const auto& logs : elsewhere) {
     if (down.contains(logs.first)) continue;
-    const auto fresh = Await<absl::Status>([&](auto done) {
-      parts_.logs->AwaitFresh(logs.second, kOtherCellTimeout, std::move(done));
-    });
+    const absl::Status fresh = Await(parts_.logs->AwaitFresh(
+        logs.second, RequestContext(parts_.clock, kOtherCellTimeout)));
     if (!fresh.ok()) MarkCellDown(logs.first, &down);
   }
   return down;
