@@ -53,10 +53,9 @@ TEST_F(EncryptedStreamTest,
   v1::Command command;
   command.mutable_change_encryption()->set_stream_id(stream_->id.value());
   command.mutable_change_encryption()->set_key_id("alias/k");
-  EXPECT_OK(node_
-                .Run(ProposeCommand(&node_.replicas, kMetaGroup, command,
-                                    node_.Context()))
-                .status);
+  Start(ProposeCommand(&node_.replicas, kMetaGroup, command, node_.Context()),
+        [](const ProposalOutcome& outcome) { EXPECT_OK(outcome.status); });
+  node_.Settle();
   const std::string data(1'000, 'a');
   ASSERT_OK(node_.Put("s", "k", data));
   EXPECT_EQ(LastBatch().size(), kRecordHeaderBytes + kSealBytes + 1'001);
