@@ -3,9 +3,9 @@
 // cluster has. No transport is known here. It only owns the groups of
 // operations and gives access to them, so a new operation does not change it.
 //
-// Owned by a FrontEnd; thread-safe; no method blocks. Requests, callbacks and
-// errors as api.h says. A timeout bounds the whole call: then it is answered
-// with what is known, at worst "outcome unknown".
+// Owned by a FrontEnd; thread-safe; no method blocks. Requests and errors are
+// as api.h says. The context's deadline bounds the whole call: then it is
+// answered with what is known, at worst "outcome unknown".
 #ifndef TRIREME_SERVER_BROKER_BROKER_H_
 #define TRIREME_SERVER_BROKER_BROKER_H_
 
@@ -14,7 +14,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "server/base/api/api.h"
@@ -178,8 +177,6 @@ struct BrokerLoad {
 class Broker {
  public:
   static constexpr size_t kReadersReported = 1'000;
-
-  using StatusDone = absl::AnyInvocable<void(absl::Status)>;
 
   Broker(const BrokerOptions& options, const BrokerParts& parts);
   ~Broker();

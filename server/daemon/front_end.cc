@@ -8,6 +8,7 @@
 #include "proto/common/text/quantity.h"
 #include "server/aws/dynamodb/item_expiry.h"
 #include "server/aws/dynamodb/kcl_tables.h"
+#include "server/base/api/replica_tasks.h"
 #include "server/base/api/upgrade.h"
 #include "server/cluster/inspection/inspection.h"
 #include "server/cluster/probes.h"
@@ -177,18 +178,28 @@ void FrontEnd::Attach(Node* node, LifecycleDriver* lifecycle) {
 void FrontEnd::ReplaceMasterKeys(const MasterKeys& keys) {
   data_keys_.BeginCatchUp();
   data_keys_.ReplaceMasterKeys(keys);
-  AfterCatchUp([this] { data_keys_.EndCatchUp(); });
+  Start(EndKeyCatchUp());
   access_.ReplaceMasterKeys(keys);
   ChangeKeyReport(
       [&](KeyReport& report) { report.master_key_id = keys.current_id(); });
 }
 
-void FrontEnd::AfterCatchUp(const std::function<void()>& then) {
-  node_->loop().ReadBarrier(
-      {kMetaGroup, kHearTimeout, [this, then](const absl::Status& heard) {
-         if (heard.ok()) return then();
-         timers_.After(kHearPause, [this, then] { AfterCatchUp(then); });
-       }});
+RequestContext FrontEnd::OwnRequest() const {
+  return {&node_->loop().cluster_clock(), kHearTimeout};
+}
+
+Task<> FrontEnd::CatchUp() {
+  for (;;) {
+    const absl::Status heard =
+        co_await PassBarrier(&node_->loop(), kMetaGroup, OwnRequest());
+    if (heard.ok()) co_return;
+    co_await timers_.Sleep(kHearPause);
+  }
+}
+
+Task<> FrontEnd::EndKeyCatchUp() {
+  co_await CatchUp();
+  data_keys_.EndCatchUp();
 }
 
 void FrontEnd::ReportCertificates(std::vector<CertificateReport> certificates) {
@@ -213,13 +224,13 @@ void FrontEnd::ChangeKeyReport(absl::FunctionRef<void(KeyReport&)> change) {
 
 // A cluster that has asked who calls goes on to, when the daemons' own keys are
 // taken away.
-void FrontEnd::CloseCluster() {
-  if (access_.directory()->closed_by_cluster()) return;
-  broker_->access().SetClosed(
-      true, kHearTimeout, [this](const absl::Status& closed) {
-        if (closed.ok()) return;
-        timers_.After(kHearPause, [this] { CloseCluster(); });
-      });
+Task<> FrontEnd::CloseCluster() {
+  while (!access_.directory()->closed_by_cluster()) {
+    const absl::Status closed =
+        co_await broker_->access().SetClosed(true, OwnRequest());
+    if (closed.ok()) co_return;
+    co_await timers_.Sleep(kHearPause);
+  }
 }
 
 // What is pushed to somebody ends soon after he may not read it any more.
@@ -315,14 +326,30 @@ void FrontEnd::Serve(Node* node) {
   BrokerOptions broker = options_.broker;
   broker.cluster_id = node->cluster_id();
   broker_ = std::make_unique<Broker>(
-      broker, BrokerParts{&node->loop(), &node->state(),     &tails_,
-                          &claims_,      &read_pool_,        &timers_,
-                          clock,         verifier_.get(),    &access_,
-                          audit_,        &data_keys_,        backups_.get(),
-                          &written_,     &node->transport(), remote_logs_.get(),
-                          &far_pool_,    node_calls_.get(),  &history_,
-                          loads,         &inspect_pool_,     &admin_pool_,
-                          &schema_pool_, &node->packers(),   tier_pool});
+      broker, BrokerParts{.replicas = &node->loop(),
+                          .state = &node->state(),
+                          .tails = &tails_,
+                          .claims = &claims_,
+                          .read_pool = &read_pool_,
+                          .timers = &timers_,
+                          .clock = clock,
+                          .verifier = verifier_.get(),
+                          .access = &access_,
+                          .audit = audit_,
+                          .data_keys = &data_keys_,
+                          .backups = backups_.get(),
+                          .written = &written_,
+                          .transport = &node->transport(),
+                          .remote_logs = remote_logs_.get(),
+                          .far_pool = &far_pool_,
+                          .node_calls = node_calls_.get(),
+                          .history = &history_,
+                          .loads = loads,
+                          .inspect_pool = &inspect_pool_,
+                          .admin_pool = &admin_pool_,
+                          .schema_pool = &schema_pool_,
+                          .packers = &node->packers(),
+                          .tier_pool = tier_pool});
   broker_->upgrade().Start(&timers_);
   log_answers_ = std::make_unique<LogAnswers>(LogAnswersParts{
       &node->state(), &node->loop(), &tails_, &claims_, &written_,
@@ -349,7 +376,7 @@ void FrontEnd::Serve(Node* node) {
   if (server_ != nullptr) server_->Serve(broker_.get());
   WatchFreshness({}, /*was_serving=*/true);
   if (kinesis_ != nullptr) kinesis_->Serve(broker_.get());
-  AfterCatchUp([this] { OnCaughtUp(); });
+  Start(OpenGateWhenReady());
   timers_.After(kStartGateMax, [this] { gate_.Open(); });
   far_pool_.Schedule([this, node] { MeasureReaders(node); });
   if (operations_ == nullptr) return;
@@ -366,12 +393,13 @@ void FrontEnd::Serve(Node* node) {
   operations_->Serve(sources);
 }
 
-void FrontEnd::OnCaughtUp() {
+Task<> FrontEnd::OpenGateWhenReady() {
+  co_await CatchUp();
   // The cluster's clock is known now, in case this node's own is ahead.
   written_.CountFrom(absl::ToUnixMillis(broker_->clock()->WallNow()));
   data_keys_.EndCatchUp();
   access_.SetCurrent(true);
-  if (options_.access.closed) CloseCluster();
+  if (options_.access.closed) Start(CloseCluster());
   if (const auto advice = access_.ExposureAdvice(); !advice.empty()) {
     LogWarning(absl::StrCat(
         "the cluster has authentication disabled, but this node rejects "
@@ -379,14 +407,11 @@ void FrontEnd::OnCaughtUp() {
         advice, "; with a key, run `trireme auth enable`"));
   }
   // The held calls must not run on a thread of the replication layer.
-  timers_.After(absl::ZeroDuration(), [this] { OpenGateAtFloor(); });
-}
-
-// Below the floor, the held calls could not write.
-void FrontEnd::OpenGateAtFloor() {
-  if (gate_.is_open() || broker_->gate().HasReached(kFormatLevelFloor))
-    return gate_.Open();
-  timers_.After(kFloorPollPeriod, [this] { OpenGateAtFloor(); });
+  co_await timers_.Sleep(absl::ZeroDuration());
+  // Below the floor, the held calls could not write.
+  while (!gate_.is_open() && !broker_->gate().HasReached(kFormatLevelFloor))
+    co_await timers_.Sleep(kFloorPollPeriod);
+  gate_.Open();
 }
 
 void FrontEnd::Retire(const std::string& why) {

@@ -26,8 +26,26 @@ uint64_t PutSequence::Enter() {
   return first_ + entries_.size() - 1;
 }
 
-bool PutSequence::Propose(uint64_t put, Routing routing,
-                          absl::AnyInvocable<void()> propose) {
+uint64_t PutSequence::next_put() {
+  absl::MutexLock lock(&mu_);
+  return first_ + entries_.size();
+}
+
+bool PutSequence::IsProposed(uint64_t put) {
+  absl::MutexLock lock(&mu_);
+  return put >= first_ && put - first_ < entries_.size() &&
+         EntryOf(put).state == State::kProposed;
+}
+
+Task<> PutSequence::AwaitTurn(uint64_t put, Routing routing) {
+  const auto begin = [&](Resume<> resume) {
+    RunInTurn(put, routing, std::move(resume));
+  };
+  co_await Suspend(begin);
+}
+
+void PutSequence::RunInTurn(uint64_t put, Routing routing, Resume<> propose) {
+  const std::shared_ptr<PutSequence> self = shared_from_this();
   bool at_once = false;
   {
     absl::MutexLock lock(&mu_);
@@ -43,16 +61,14 @@ bool PutSequence::Propose(uint64_t put, Routing routing,
       entry.propose = std::move(propose);
     }
   }
-  if (!at_once) return RunDue(put);
-  const std::shared_ptr<PutSequence> self = shared_from_this();
+  if (!at_once) return RunDue();
   propose();
   {
     absl::MutexLock lock(&mu_);
     SetProposed(put);
-    if (calm_) return true;
+    if (calm_) return;
   }
-  RunDue(put);
-  return true;
+  RunDue();
 }
 
 void PutSequence::Recall(uint64_t put) {
@@ -64,16 +80,14 @@ void PutSequence::Recall(uint64_t put) {
 void PutSequence::Leave(uint64_t put) {
   {
     absl::MutexLock lock(&mu_);
-    Entry& entry = EntryOf(put);
-    entry.state = State::kLeft;
-    entry.propose = nullptr;
+    EntryOf(put).state = State::kLeft;
     while (!entries_.empty() && entries_.front().state == State::kLeft) {
       entries_.pop_front();
       ++first_;
     }
     if (calm_) return;
   }
-  RunDue(put);
+  RunDue();
 }
 
 void PutSequence::SetProposed(uint64_t put) {
@@ -108,28 +122,26 @@ std::optional<uint64_t> PutSequence::NextDue() {
   return std::nullopt;
 }
 
-bool PutSequence::RunDue(uint64_t put) {
+void PutSequence::RunDue() {
   // What is proposed may be answered at once, and with it the caller gone.
   const std::shared_ptr<PutSequence> self = shared_from_this();
-  bool found = false;
   std::optional<uint64_t> done;
   for (;;) {
-    absl::AnyInvocable<void()> propose;
+    Resume<> propose;
     {
       absl::MutexLock lock(&mu_);
       if (done.has_value()) {
         SetProposed(*done);
       } else if (running_) {
-        return false;
+        return;
       }
       done = NextDue();
       running_ = done.has_value();
-      if (!running_) return found;
+      if (!running_) return;
       Entry& entry = EntryOf(*done);
       entry.state = State::kProposing;
-      propose = std::exchange(entry.propose, nullptr);
+      propose = std::move(entry.propose);
     }
-    found = found || *done == put;
     propose();
   }
 }

@@ -16,8 +16,8 @@
 #include <optional>
 
 #include "absl/base/thread_annotations.h"
-#include "absl/functional/any_invocable.h"
 #include "absl/synchronization/mutex.h"
+#include "server/base/api/task.h"
 #include "storage/base/ids.h"
 #include "storage/catalog/catalog.h"
 
@@ -38,12 +38,14 @@ class PutSequence : public std::enable_shared_from_this<PutSequence> {
  public:
   // The caller's next put. Every one entered leaves in the end.
   uint64_t Enter();
+  // The number that Enter returns next.
+  uint64_t next_put();
 
-  // Calls `propose` when every earlier put to the stream has left or is
-  // proposed by the same routing. True: it was called, on this thread, before
-  // this returned.
-  bool Propose(uint64_t put, Routing routing,
-               absl::AnyInvocable<void()> propose);
+  // Continues when every earlier put to the stream has left or is proposed by
+  // the same routing. The put counts as proposed at the caller's next wait.
+  Task<> AwaitTurn(uint64_t put, Routing routing);
+  // False before the put has entered, and after it has left or been recalled.
+  bool IsProposed(uint64_t put);
 
   // A seal refused some of what was proposed: until the put is proposed again
   // or leaves, the later ones wait.
@@ -56,16 +58,17 @@ class PutSequence : public std::enable_shared_from_this<PutSequence> {
   struct Entry {
     State state = State::kIdle;
     Routing routing;
-    absl::AnyInvocable<void()> propose;  // While kWaiting.
+    Resume<> propose;  // While kWaiting.
   };
 
+  void RunInTurn(uint64_t put, Routing routing, Resume<> propose);
   Entry& EntryOf(uint64_t put) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // What was called has returned.
   void SetProposed(uint64_t put) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // The first put that waits and need not any more; nothing: none.
   std::optional<uint64_t> NextDue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Proposes what is due, unless another thread is at it. True: `put` was.
-  bool RunDue(uint64_t put);
+  // Proposes what is due, unless another thread is at it.
+  void RunDue();
 
   absl::Mutex mu_;
   std::deque<Entry> entries_ ABSL_GUARDED_BY(mu_);

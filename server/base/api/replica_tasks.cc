@@ -34,6 +34,8 @@ Task<absl::Status> PassBarrier(Replicas* replicas, GroupId group,
 
 Task<absl::Status> PassBarriers(Replicas* replicas, std::set<GroupId> groups,
                                 RequestContext context) {
+  if (groups.size() == 1)
+    co_return co_await PassBarrier(replicas, *groups.begin(), context);
   std::vector<Task<absl::Status>> barriers;
   barriers.reserve(groups.size());
   for (const GroupId group : groups)

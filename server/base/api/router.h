@@ -44,6 +44,8 @@ class Router {
   StreamPtr FindHere(absl::string_view name) const;
   // The same when it is not what the reference says.
   StreamPtr FindHere(const StreamRef& ref) const;
+  // The same with the errors of FindFresh, for use after a barrier.
+  absl::StatusOr<StreamPtr> Lookup(const StreamRef& ref) const;
 
   // Finds a stream by one of its shards, with LocalOrFresh.
   // ResourceNotFoundException when the stream does not exist; the shard may
@@ -85,7 +87,6 @@ class Router {
  private:
   absl::StatusOr<StreamPtr> Lookup(absl::string_view name) const;
   absl::StatusOr<StreamPtr> Lookup(StreamId id) const;
-  absl::StatusOr<StreamPtr> Lookup(const StreamRef& ref) const;
 
   // Set at construction.
   const Account account_;

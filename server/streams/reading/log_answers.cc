@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <atomic>
+#include <functional>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "server/base/api/replica_tasks.h"
 #include "server/streams/reading/stream_usage.h"
 #include "storage/base/errors.h"
 #include "storage/base/hash_key.h"
@@ -44,52 +46,60 @@ void ToMessage(const ShardState& state, v1::LogState* message) {
 class LogAnswers::Call : public TailWaiter,
                          public std::enable_shared_from_this<Call> {
  public:
-  Call(const LogAnswersParts& parts, v1::NodeCall question, Replied done)
+  using Reply = absl::StatusOr<v1::NodeReply>;
+
+  Call(const LogAnswersParts& parts, v1::NodeCall question, Resume<Reply> asker)
       : parts_(parts),
         question_(std::move(question)),
         group_(question_.group()),
-        done_(std::move(done)) {}
+        asker_(std::move(asker)) {}
 
-  void Begin() {
-    // A node that has just joined learns of its groups a moment after the
-    // others do, so the asker must try again.
-    if (!parts_.replicas->HasGroup(group_)) {
-      return End(absl::UnavailableError(absl::StrCat(
-          "node ", parts_.replicas->self().value(),
-          " has no replica of replication group ", group_.value())));
+  Task<Reply> Answer() {
+    CO_RETURN_IF_ERROR(Check());
+    const RequestContext wait(
+        parts_.clock,
+        std::min(absl::Milliseconds(question_.read().wait_ms()), kWaitMax));
+    if (question_.fresh()) {
+      const absl::Status fresh = co_await PassBarrier(
+          parts_.replicas, group_, RequestContext(parts_.clock, kFreshTimeout));
+      if (!fresh.ok()) co_return Unavailable(fresh);
     }
-    if (question_.has_read() &&
-        (question_.logs_size() != 1 || question_.read().wait_ms() < 0)) {
-      return End(
-          absl::InvalidArgumentError("a read request must name exactly one log "
-                                     "and have a nonnegative wait time"));
+    std::optional<Following> following;
+    while (!ended_) {
+      WorkPool* const pool = MayWaitForTier() ? parts_.tier_pool : parts_.pool;
+      const bool has_entered = co_await pool->TryEnter();
+      if (!has_entered) {
+        co_return absl::UnavailableError(
+            "too many reads are waiting for the node's disk");
+      }
+      CO_ASSIGN_OR_RETURN(v1::NodeReply answer, Read());
+      if (!LacksRecords(answer) || wait.TimeLeft() <= absl::ZeroDuration()) {
+        AddClaims(&answer);
+        co_return answer;
+      }
+      // Commits are heard of at once while somebody waits for them.
+      if (!following.has_value()) following.emplace(parts_.replicas, group_);
+      // The records up to the log's end may have expired, and waking up for
+      // them would never end.
+      const Counter from =
+          std::max(question_.read().from(), answer.states(0).next());
+      const auto begin = [&](Resume<> wake) {
+        WaitFor(from, wait.TimeLeft(), std::move(wake));
+      };
+      co_await Suspend(begin);
     }
-    waits_until_ =
-        parts_.clock->MonotonicNow() +
-        std::min(absl::Milliseconds(question_.read().wait_ms()), kWaitMax);
-    // The asker's subscribers would be told that they have caught up.
-    if (question_.has_read() && !question_.fresh() &&
-        parts_.replicas->IsStale(group_))
-      return End(
-          absl::UnavailableError("the node's replica is not up to date"));
-    if (!question_.fresh()) return ReadSoon();
-    parts_.replicas->ReadBarrier(
-        {group_, kFreshTimeout,
-         [self = shared_from_this()](const absl::Status& fresh) {
-           if (!fresh.ok()) return self->End(Unavailable(fresh));
-           self->ReadSoon();
-         }});
+    co_return ShuttingDown();
   }
 
   // The first answer counts.
-  void End(absl::StatusOr<v1::NodeReply> answer) {
-    if (!ended_.exchange(true)) done_(std::move(answer));
+  void End(Reply answer) {
+    if (!ended_.exchange(true)) asker_(std::move(answer));
   }
 
   // It holds nothing of the node's once who runs it is done.
   void Stop() {
-    End(absl::UnavailableError("the node is shutting down"));
-    if (waits_) Leave();
+    End(ShuttingDown());
+    WakeOnce();
   }
 
   // TailWaiter
@@ -101,6 +111,30 @@ class LogAnswers::Call : public TailWaiter,
     return absl::UnavailableError(why.message());
   }
 
+  static absl::Status ShuttingDown() {
+    return absl::UnavailableError("the node is shutting down");
+  }
+
+  absl::Status Check() const {
+    // A node that has just joined learns of its groups a moment after the
+    // others do, so the asker must try again.
+    if (!parts_.replicas->HasGroup(group_)) {
+      return absl::UnavailableError(absl::StrCat(
+          "node ", parts_.replicas->self().value(),
+          " has no replica of replication group ", group_.value()));
+    }
+    if (!question_.has_read()) return absl::OkStatus();
+    if (question_.logs_size() != 1 || question_.read().wait_ms() < 0) {
+      return absl::InvalidArgumentError(
+          "a read request must name exactly one log and have a nonnegative "
+          "wait time");
+    }
+    // The asker's subscribers would be told that they have caught up.
+    if (!question_.fresh() && parts_.replicas->IsStale(group_))
+      return absl::UnavailableError("the node's replica is not up to date");
+    return absl::OkStatus();
+  }
+
   bool MayWaitForTier() const {
     return parts_.tier_pool != nullptr && !question_.logs().empty() &&
            (question_.has_read() || question_.has_first_since_ms()) &&
@@ -108,14 +142,7 @@ class LogAnswers::Call : public TailWaiter,
                                          group_, KeyOf(question_.logs(0)));
   }
 
-  void ReadSoon() {
-    WorkPool::Job job = [self = shared_from_this()] { self->Read(); };
-    if (!(MayWaitForTier() ? parts_.tier_pool : parts_.pool)->TrySchedule(job))
-      End(absl::UnavailableError(
-          "too many reads are waiting for the node's disk"));
-  }
-
-  void Read() {
+  Reply Read() {
     v1::NodeReply answer;
     // Before the records: what has come since is asked for next.
     for (const v1::LogName& log : question_.logs()) {
@@ -125,18 +152,13 @@ class LogAnswers::Call : public TailWaiter,
     if (question_.fresh())
       answer.set_applied_index(parts_.state->Applied(group_).index);
     const absl::Status added = AddMore(&answer);
-    if (absl::IsDataLoss(added)) return End(Unavailable(added));
-    if (!added.ok()) return End(added);
+    if (absl::IsDataLoss(added)) return Unavailable(added);
+    RETURN_IF_ERROR(added);
     // The records of a log that was dropped meanwhile are no gap.
     if (question_.has_read() &&
         !parts_.state->GetShardState(group_, KeyOf(question_.logs(0))).exists)
       answer.mutable_states(0)->set_exists(false);
-    // The records up to the log's end may have expired, and waking up for them
-    // would never end.
-    if (MustWait(answer))
-      return Wait(std::max(question_.read().from(), answer.states(0).next()));
-    AddClaims(&answer);
-    End(std::move(answer));
+    return answer;
   }
 
   absl::Status AddMore(v1::NodeReply* answer) {
@@ -259,64 +281,65 @@ class LogAnswers::Call : public TailWaiter,
     }
   }
 
-  bool MustWait(const v1::NodeReply& answer) const {
+  bool LacksRecords(const v1::NodeReply& answer) const {
     return question_.has_read() && answer.blocks_size() == 0 &&
-           answer.states(0).exists() && !answer.states(0).has_end() &&
-           parts_.clock->MonotonicNow() < waits_until_;
+           answer.states(0).exists() && !answer.states(0).has_end();
   }
 
-  void Wait(Counter from) {
-    // Commits are heard of at once while somebody waits for them.
-    if (!following_.has_value()) following_.emplace(parts_.replicas, group_);
+  void WaitFor(Counter from, absl::Duration left, Resume<> wake) {
+    const std::shared_ptr<Call> self = shared_from_this();
     const ShardKey log = KeyOf(question_.logs(0));
+    wake_ = std::move(wake);
     waits_ = true;
-    const bool is_registered =
-        parts_.tails->Wait(log, from, shared_from_this());
-    if (ended_) return Leave();  // Stopped meanwhile.
+    const bool is_registered = parts_.tails->Wait(log, from, self);
+    if (ended_) {  // Stopped meanwhile, perhaps before the registration.
+      parts_.tails->StopWaiting(log, this);
+      return WakeOnce();
+    }
     // Something may have come before.
     const ShardState state = parts_.state->GetShardState(group_, log);
     if (state.next > from || state.end.has_value() || !state.exists)
       return WakeOnce();
-    const absl::Duration left = waits_until_ - parts_.clock->MonotonicNow();
     // After a hand-over the tail may be ahead of this replica. It then wakes
     // nobody when the replica catches up.
     parts_.timers->After(is_registered ? left : std::min(left, kLagPause),
-                         [self = shared_from_this()] { self->WakeOnce(); });
+                         [self] { self->WakeOnce(); });
   }
 
   void WakeOnce() {
     if (!waits_.exchange(false)) return;
-    Leave();
-    ReadSoon();
-  }
-  void Leave() {
-    waits_ = false;
     parts_.tails->StopWaiting(KeyOf(question_.logs(0)), this);
+    wake_();
   }
 
   const LogAnswersParts parts_;
   const v1::NodeCall question_;
   const GroupId group_;
-  Replied done_;
   std::atomic<bool> ended_ = false;
-  absl::Duration waits_until_;  // Monotonic.
-  std::optional<Following> following_;
+  Resume<Reply> asker_;  // For whoever sets `ended_`.
   std::atomic<bool> waits_ = false;
+  Resume<> wake_;  // For whoever clears `waits_`.
 };
 
-void LogAnswers::Serve(v1::NodeCall message, Replied done) {
-  const auto call =
-      std::make_shared<Call>(parts_, std::move(message), std::move(done));
-  {
-    absl::MutexLock lock(&mu_);
-    if (calls_.size() >= prune_at_) {
-      std::erase_if(calls_, [](const auto& one) { return one.expired(); });
-      prune_at_ = std::max<size_t>(64, 2 * calls_.size());
-    }
-    if (!stopped_) calls_.push_back(call);
-    if (stopped_) return call->Stop();
+Task<absl::StatusOr<v1::NodeReply>> LogAnswers::Serve(v1::NodeCall message) {
+  // Stop ends the call without waiting for its barrier or its read.
+  const auto begin = [&](Resume<Call::Reply> asker) {
+    const auto call =
+        std::make_shared<Call>(parts_, std::move(message), std::move(asker));
+    if (!Register(call)) return call->Stop();
+    Start(call->Answer(), std::bind_front(&Call::End, call));
+  };
+  co_return co_await Suspend<Call::Reply>(begin);
+}
+
+bool LogAnswers::Register(const std::shared_ptr<Call>& call) {
+  absl::MutexLock lock(&mu_);
+  if (calls_.size() >= prune_at_) {
+    std::erase_if(calls_, [](const auto& one) { return one.expired(); });
+    prune_at_ = std::max<size_t>(64, 2 * calls_.size());
   }
-  call->Begin();
+  if (!stopped_) calls_.push_back(call);
+  return !stopped_;
 }
 
 void LogAnswers::Stop() {

@@ -42,12 +42,15 @@ class LogAnswers : public NodeCallService {
  public:
   explicit LogAnswers(const LogAnswersParts& parts) : parts_(parts) {}
 
-  void Serve(v1::NodeCall message, Replied done) override;
+  Task<absl::StatusOr<v1::NodeReply>> Serve(v1::NodeCall message) override;
   // Nobody waits for records any more: all are told that the node stops.
   void Stop();
 
  private:
   class Call;
+
+  // False after Stop.
+  bool Register(const std::shared_ptr<Call>& call);
 
   const LogAnswersParts parts_;  // Set at construction.
 

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <limits>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "server/base/api/dry_run.h"
+#include "server/base/api/replica_tasks.h"
 #include "server/base/limits/limits.h"
 #include "server/streams/reading/claim_requests.h"
 #include "server/streams/reading/read_checks.h"
@@ -28,444 +30,353 @@ absl::Status TooManyReads() {
 }
 
 absl::Status NumberOfOtherRestore(const ShardPosition& position,
-                                  const GetShardIteratorRequest& request) {
+                                  absl::string_view sequence_number) {
   return MakeError(
       ErrorReason::kInvalidArgument,
       absl::StrCat("cannot read ", ShardIdToString(position.shard->index),
                    " of stream '", position.stream->name,
-                   "' from sequence number ", request.position.sequence_number,
+                   "' from sequence number ", sequence_number,
                    ": the stream was restored from a backup, and its new "
                    "records have lower numbers; reset the reader's checkpoint "
                    "to a time or to TRIM_HORIZON"));
 }
 
+// A request need not name the stream of its iterator, but may name no other.
+absl::Status CheckNamesIteratorStream(const GetRecordsRequest& request,
+                                      const Stream& stream,
+                                      const Account& account) {
+  if (request.stream_arn.empty() && request.stream_id.empty())
+    return absl::OkStatus();
+  const StreamAddress address{"", request.stream_arn, /*is_resource=*/false,
+                              request.stream_id};
+  ASSIGN_OR_RETURN(const StreamRef ref, ResolveStream(address, account));
+  const bool names_other = !ref.name.empty() && ref.name != stream.name;
+  if (!names_other && ref.id.value_or(stream.id) == stream.id)
+    return absl::OkStatus();
+  return MakeError(
+      ErrorReason::kInvalidArgument,
+      absl::StrCat("the ShardIterator belongs to stream '", stream.name,
+                   "', but ", names_other ? "StreamARN" : "StreamId",
+                   " refers to another stream"));
+}
+
+absl::Status ShardIsGone(const ShardPosition& position,
+                         const Account& account) {
+  return ShardNotFound(ShardIdToString(position.shard->index),
+                       position.stream->name, account);
+}
+
 }  // namespace
 
-struct ReadOperations::PositionCall {
-  GetShardIteratorRequest request;
-  const PositionNames* names = nullptr;
-  absl::Duration deadline;         // Monotonic.
-  StreamRef ref;                   // Its name is a view into `request`.
-  bool has_refreshed = false;      // The catalog, after a failure.
-  uint64_t placement_version = 0;  // Before the barrier.
-  ShardPosition position;
-  Done<ShardPosition> done;
-};
-
-struct ReadOperations::ReadCall {
-  ShardIterator iterator;
-  StreamAddress address;  // May be empty.
-  bool dry_run = false;
-  bool with_log_time = false;
-  GroupId stamped_group;  // These two are set by StampLog.
-  int64_t stamp_ms = 0;
-  RunLimits limits;
-  absl::Duration deadline;  // Monotonic.
-  StreamPtr stream;
-  const Shard* shard = nullptr;
-  bool has_refreshed = false;      // The catalog, after kNotHereYet.
-  uint64_t placement_version = 0;  // Before the barrier.
-  Done<GetRecordsResponse> done;
-};
-
-void ReadOperations::GetShardIterator(const GetShardIteratorRequest& request,
-                                      absl::Duration timeout,
-                                      Done<GetShardIteratorResponse> done) {
-  FindPosition(
-      request, kGetShardIteratorNames, timeout,
-      [this, timeout, dry_run = request.dry_run,
-       done = std::move(done)](absl::StatusOr<ShardPosition> found) mutable {
-        if (!found.ok()) return done(found.status());
-        if (dry_run) return done(DryRunSucceeded());
-        const ShardPosition& position = *found;
-        const ShardKey key{position.stream->id, position.shard->index};
-        const ShardIterator iterator{
-            key, position.next,
-            position.is_checkpoint ? kCheckpointGeneration : 0};
-        rates_->EnterGetShardIterator(
-            *position.stream, *position.shard, timeout,
-            [this, iterator,
-             done = std::move(done)](absl::Status admitted) mutable {
-              if (!admitted.ok()) return done(std::move(admitted));
-              done(GetShardIteratorResponse{
-                  EncodeShardIterator(*signer_, iterator, clock_->WallNow())});
-            });
-      });
+Task<absl::StatusOr<GetShardIteratorResponse>> ReadOperations::GetShardIterator(
+    GetShardIteratorRequest request, RequestContext context) {
+  CO_ASSIGN_OR_RETURN(
+      const ShardPosition position,
+      co_await FindPosition(request, kGetShardIteratorNames, context));
+  if (request.dry_run) co_return DryRunSucceeded();
+  CO_RETURN_IF_ERROR(co_await parts_.rates->EnterGetShardIterator(
+      *position.stream, *position.shard, context));
+  const ShardIterator iterator{
+      {position.stream->id, position.shard->index},
+      position.next,
+      position.is_checkpoint ? kCheckpointGeneration : 0};
+  co_return GetShardIteratorResponse{
+      EncodeShardIterator(*parts_.signer, iterator, parts_.clock->WallNow())};
 }
 
-void ReadOperations::FindPosition(const GetShardIteratorRequest& request,
-                                  const PositionNames& names,
-                                  absl::Duration timeout,
-                                  Done<ShardPosition> done) {
-  absl::Status checked = CheckPosition(request, names, clock_->WallNow());
-  if (!checked.ok()) return done(std::move(checked));
-  const absl::StatusOr<StreamRef> ref =
-      ResolveStream(request.stream, router_->account());
-  if (!ref.ok()) return done(ref.status());
-
-  auto call = std::make_shared<PositionCall>();
-  call->request = request;
-  call->names = &names;
-  call->ref = *ref;
-  call->deadline = clock_->MonotonicNow() + timeout;
-  call->done = std::move(done);
-  router_->Find(*ref, request.shard_id, timeout,
-                [this, call](absl::StatusOr<StreamPtr> stream) mutable {
-                  if (!stream.ok()) return call->done(stream.status());
-                  FindPositionIn(call, *std::move(stream));
-                });
+Task<absl::StatusOr<ShardPosition>> ReadOperations::FindPosition(
+    GetShardIteratorRequest request, const PositionNames& names,
+    RequestContext context) {
+  CO_RETURN_IF_ERROR(CheckPosition(request, names, parts_.clock->WallNow()));
+  CO_ASSIGN_OR_RETURN(const StreamRef ref,
+                      ResolveStream(request.stream, parts_.router->account()));
+  CO_ASSIGN_OR_RETURN(StreamPtr stream, co_await parts_.router->Find(
+                                            ref, request.shard_id, context));
+  bool may_be_replaced = false;
+  absl::StatusOr<ShardPosition> found = co_await FindPositionIn(
+      stream, request, names, &may_be_replaced, context);
+  if (!may_be_replaced) co_return found;
+  // The stream that this node knows by the name may have been deleted and
+  // created again.
+  CO_ASSIGN_OR_RETURN(stream, co_await parts_.router->FindFresh(ref, context));
+  co_return co_await FindPositionIn(stream, request, names, &may_be_replaced,
+                                    context);
 }
 
-void ReadOperations::FindPositionIn(const std::shared_ptr<PositionCall>& call,
-                                    StreamPtr stream) {
-  const Account& account = router_->account();
-  if (stream->status == StreamStatus::kCreating) {
-    return call->done(StreamNotFound(stream->name, account));
-  }
-  ShardPosition& position = call->position;
-  position.stream = std::move(stream);
-  const absl::StatusOr<const Shard*> shard =
-      FindShard(*position.stream, call->request.shard_id, account);
-  if (!shard.ok()) return call->done(shard.status());
-  position.shard = *shard;
-
-  const ShardIteratorType type = call->request.position.type;
-  if (!call->request.position.sequence_number.empty()) {
+Task<absl::StatusOr<ShardPosition>> ReadOperations::FindPositionIn(
+    StreamPtr stream, const GetShardIteratorRequest& request,
+    const PositionNames& names, bool* may_be_replaced,
+    RequestContext context) const {
+  const Account& account = parts_.router->account();
+  if (stream->status == StreamStatus::kCreating)
+    co_return StreamNotFound(stream->name, account);
+  CO_ASSIGN_OR_RETURN(const Shard* const shard,
+                      FindShard(*stream, request.shard_id, account));
+  ShardPosition position{stream, shard};
+  const StartingPosition& start = request.position;
+  if (!start.sequence_number.empty()) {
     const absl::StatusOr<Counter> next =
-        PositionOfNumber(call->request.position, *position.stream, **shard,
-                         account, *call->names);
-    if (!next.ok()) return FailOrRefresh(call, next.status());
+        PositionOfNumber(start, *stream, *shard, account, names);
+    *may_be_replaced = !next.ok();
+    CO_RETURN_IF_ERROR(next.status());
     // The shard's own starting number stands for its oldest record.
-    if (call->request.position.sequence_number !=
-        StartingSequenceNumber(**shard))
+    if (start.sequence_number != StartingSequenceNumber(*shard))
       position.next = std::max(*next, kFirstPosition);
-    position.is_checkpoint = call->request.position.is_checkpoint &&
-                             type == ShardIteratorType::kAtSequenceNumber;
+    position.is_checkpoint = start.is_checkpoint &&
+                             start.type == ShardIteratorType::kAtSequenceNumber;
   }
   // A position that does not depend on what is there needs no barrier, so
   // that subscriptions are made and renewed while a group has no leader.
-  const ShardState state = reader_->StateOf(*position.stream, **shard);
-  const bool depends = type == ShardIteratorType::kLatest ||
-                       type == ShardIteratorType::kAtTimestamp;
-  absl::Duration left = call->deadline - clock_->MonotonicNow();
-  if (!depends && state.exists) {
-    if (!MayBeFromOtherRestore(**shard, state, position.next))
-      return call->done(std::move(position));
+  ShardState state = parts_.reader->StateOf(*stream, *shard);
+  const bool is_by_time = start.type == ShardIteratorType::kAtTimestamp;
+  if (!is_by_time && start.type != ShardIteratorType::kLatest && state.exists) {
+    if (!MayBeFromOtherRestore(*shard, state, position.next))
+      co_return position;
     // More likely this replica lags, and the reader should use another node.
-    const absl::Duration staleness = reader_->StalenessOf((*shard)->group);
+    const absl::Duration staleness = parts_.reader->StalenessOf(shard->group);
     if (staleness > kStalenessMax && staleness != absl::InfiniteDuration())
-      return call->done(NotHereYet(*position.stream, **shard));
-    left = std::min(left, kStalenessMax);
+      co_return NotHereYet(*stream, *shard);
+    context = context.Within(kStalenessMax);
   }
-  const ShardIndex index = (*shard)->index;
   // Any extent may have the first record at a time; what is newest is in one.
-  const Counter from = type == ShardIteratorType::kAtTimestamp
-                           ? 0
-                           : std::numeric_limits<Counter>::max();
-  call->placement_version = reader_->placement_version();
-  fresh_shards_->Find(
-      position.stream, index, from, left,
-      [this, call, index, from](absl::StatusOr<StreamPtr> fresh) {
-        if (!fresh.ok()) return call->done(fresh.status());
-        call->position.stream = *std::move(fresh);
-        call->position.shard = call->position.stream->FindShard(index);
-        if (call->position.shard == nullptr) {
-          return call->done(ShardNotFound(ShardIdToString(index),
-                                          call->position.stream->name,
-                                          router_->account()));
-        }
-        WorkPool::Job job = [this, call] { Locate(call); };
-        if (!PoolFor(*call->position.stream, *call->position.shard, from)
-                 ->TrySchedule(job))
-          call->done(TooManyReads());
-      });
+  const Counter from = is_by_time ? 0 : std::numeric_limits<Counter>::max();
+  for (bool is_fresh = false; !is_fresh;) {
+    const uint64_t placement = parts_.reader->placement_version();
+    CO_RETURN_IF_ERROR(co_await AwaitFresh(position, from, context));
+    CO_RETURN_IF_ERROR(co_await EnterPool(position, from));
+    state = parts_.reader->StateOf(*position.stream, *position.shard);
+    is_fresh = placement == parts_.reader->placement_version();
+  }
+  *may_be_replaced = !state.exists;
+  if (!state.exists) co_return ShardIsGone(position, account);
+  co_return Locate(std::move(position), state, start);
 }
 
-void ReadOperations::Confirm(ShardPosition position, absl::Duration timeout,
-                             Done<ShardPosition> done) {
-  const absl::Duration staleness = reader_->StalenessOf(position.shard->group);
-  position.allows_stale = read_from_ == ReadFrom::kNearest;
+absl::StatusOr<ShardPosition> ReadOperations::Locate(
+    ShardPosition position, const ShardState& state,
+    const StartingPosition& start) const {
+  const Stream& stream = *position.stream;
+  const Shard& shard = *position.shard;
+  if (start.type == ShardIteratorType::kLatest) {
+    position.next = std::max(state.next, kFirstPosition);
+  } else if (start.type == ShardIteratorType::kAtTimestamp) {
+    // Expired records may still be stored, but this reader misses none.
+    const absl::Time time =
+        std::max(*start.timestamp,
+                 parts_.reader->ExpiredBefore(stream, shard, /*position=*/0));
+    ASSIGN_OR_RETURN(position.next,
+                     parts_.reader->FindTime(stream, shard, time));
+  } else {  // By number, or the horizon: known already.
+    ASSIGN_OR_RETURN(const bool is_foreign, parts_.reader->IsFromOtherRestore(
+                                                stream, shard, position.next));
+    if (is_foreign)
+      return NumberOfOtherRestore(position, start.sequence_number);
+  }
+  return position;
+}
+
+Task<absl::StatusOr<ShardPosition>> ReadOperations::Confirm(
+    ShardPosition position, RequestContext context) {
+  const absl::Duration staleness =
+      parts_.reader->StalenessOf(position.shard->group);
+  position.allows_stale = parts_.read_from == ReadFrom::kNearest;
   // A node that has just started is usually about to catch up.
-  if (staleness != absl::InfiniteDuration()) {
-    position.is_unconfirmed = staleness > kStalenessMax;
-    if (position.is_unconfirmed || position.allows_stale)
-      return ConfirmCatalog(std::move(position), timeout, std::move(done));
+  const bool is_starting = staleness == absl::InfiniteDuration();
+  position.is_unconfirmed = !is_starting && staleness > kStalenessMax;
+  if (is_starting || (!position.is_unconfirmed && !position.allows_stale)) {
+    const absl::StatusOr<StreamPtr> fresh = co_await parts_.fresh_shards->Find(
+        position.stream, position.shard->index, position.next,
+        context.Within(std::min(context.TimeLeft() / 2, kStalenessMax)));
+    position.is_unconfirmed = !fresh.ok();
   }
-  fresh_shards_->Find(
-      position.stream, position.shard->index, position.next,
-      std::min(timeout / 2, kStalenessMax),
-      [this, position, timeout,
-       done = std::move(done)](const absl::StatusOr<StreamPtr>& fresh) mutable {
-        position.is_unconfirmed = !fresh.ok();
-        ConfirmCatalog(std::move(position), timeout / 2, std::move(done));
-      });
+  if (!position.is_unconfirmed || position.allows_stale) co_return position;
+  // A trim reaches a node through the shard's log and through the catalog, so
+  // one of them must be current.
+  if (parts_.reader->HasRecentCatalog()) {
+    const absl::Status fresh =
+        co_await parts_.router->Refresh(context.Within(kStalenessMax / 3));
+    if (fresh.ok()) co_return position;
+  }
+  co_return NotHereYet(*position.stream, *position.shard);
 }
 
-// A trim reaches a node through the shard's log and through the catalog, so one
-// of them must be current.
-void ReadOperations::ConfirmCatalog(ShardPosition position,
-                                    absl::Duration timeout,
-                                    Done<ShardPosition> done) {
-  if (!position.is_unconfirmed || position.allows_stale)
-    return done(std::move(position));
-  if (!reader_->HasRecentCatalog())
-    return done(NotHereYet(*position.stream, *position.shard));
-  router_->Refresh(
-      std::min(timeout, kStalenessMax / 3),
-      [position, done = std::move(done)](const absl::Status& fresh) mutable {
-        if (fresh.ok()) return done(std::move(position));
-        done(NotHereYet(*position.stream, *position.shard));
-      });
-}
+Task<absl::StatusOr<GetRecordsResponse>> ReadOperations::GetRecords(
+    GetRecordsRequest request, RequestContext context) {
+  CO_RETURN_IF_ERROR(CheckGetRecords(request));
+  CO_ASSIGN_OR_RETURN(
+      const ShardIterator iterator,
+      DecodeShardIterator(*parts_.signer, request.shard_iterator,
+                          parts_.clock->WallNow()));
+  CO_ASSIGN_OR_RETURN(StreamPtr stream,
+                      co_await parts_.router->Find(iterator.shard, context));
+  CO_RETURN_IF_ERROR(
+      CheckNamesIteratorStream(request, *stream, parts_.router->account()));
+  ShardPosition position;
+  position.next = iterator.next;
+  position.is_checkpoint = iterator.generation == kCheckpointGeneration;
+  CO_RETURN_IF_ERROR(Adopt(position, std::move(stream), iterator.shard.shard));
+  if (request.dry_run) co_return DryRunSucceeded();
 
-// The stream that this node knows by the name may have been deleted and created
-// again.
-void ReadOperations::FailOrRefresh(const std::shared_ptr<PositionCall>& call,
-                                   absl::Status why) {
-  if (std::exchange(call->has_refreshed, true))
-    return call->done(std::move(why));
-  router_->FindFresh(call->ref, call->deadline - clock_->MonotonicNow(),
-                     [this, call](absl::StatusOr<StreamPtr> stream) {
-                       if (!stream.ok()) return call->done(stream.status());
-                       FindPositionIn(call, *std::move(stream));
-                     });
-}
-
-// On the pool.
-void ReadOperations::Locate(const std::shared_ptr<PositionCall>& call) {
-  ShardPosition& position = call->position;
-  const ShardState state = reader_->StateOf(*position.stream, *position.shard);
-  if (call->placement_version != reader_->placement_version())
-    return FindPositionIn(call, position.stream);
-  if (!state.exists) {
-    return FailOrRefresh(
-        call, ShardNotFound(ShardIdToString(position.shard->index),
-                            position.stream->name, router_->account()));
+  const absl::Status admitted = co_await parts_.rates->EnterGetRecords(
+      *position.stream, *position.shard, context);
+  if (!admitted.ok()) {
+    parts_.traffic->AddRead(iterator.shard, "", {.throttled = 1},
+                            absl::ZeroDuration(), parts_.clock->WallNow());
+    co_return admitted;
   }
-  switch (call->request.position.type) {
-    case ShardIteratorType::kLatest:
-      position.next = std::max(state.next, kFirstPosition);
-      break;
-    case ShardIteratorType::kAtTimestamp: {
-      // Expired records may still be stored, but this reader misses none.
-      const absl::StatusOr<Counter> next = reader_->FindTime(
-          *position.stream, *position.shard,
-          std::max(*call->request.position.timestamp,
-                   reader_->ExpiredBefore(*position.stream, *position.shard,
-                                          /*position=*/0)));
-      if (!next.ok()) return call->done(next.status());
-      position.next = *next;
-      break;
-    }
-    default: {  // By number, or the horizon: known already.
-      const absl::StatusOr<bool> is_foreign = reader_->IsFromOtherRestore(
-          *position.stream, *position.shard, position.next);
-      if (!is_foreign.ok()) return call->done(is_foreign.status());
-      if (*is_foreign)
-        return call->done(NumberOfOtherRestore(position, call->request));
-    }
+  const GroupId group = position.shard->group;
+  std::optional<int64_t> log_time_ms;
+  if (request.with_log_time) {
+    CO_ASSIGN_OR_RETURN(log_time_ms, co_await StampLog(group, context));
   }
-  call->done(std::move(position));
-}
-
-void ReadOperations::GetRecords(const GetRecordsRequest& request,
-                                absl::Duration timeout,
-                                Done<GetRecordsResponse> done) {
-  absl::Status checked = CheckGetRecords(request);
-  if (!checked.ok()) return done(std::move(checked));
-  const absl::StatusOr<ShardIterator> iterator =
-      DecodeShardIterator(*signer_, request.shard_iterator, clock_->WallNow());
-  if (!iterator.ok()) return done(iterator.status());
-
-  auto call = std::make_shared<ReadCall>();
-  call->iterator = *iterator;
-  call->address = {"", request.stream_arn, /*is_resource=*/false,
-                   request.stream_id};
-  call->dry_run = request.dry_run;
-  call->with_log_time = request.with_log_time;
-  call->limits.records_max = static_cast<uint32_t>(
-      request.limit == 0 ? kGetRecordsMax : request.limit);
-  call->limits.bytes_max = std::min(request.bytes_max, kGetRecordsBytesMax);
-  call->deadline = clock_->MonotonicNow() + timeout;
-  call->done = std::move(done);
-  router_->Find(iterator->shard, timeout,
-                [this, call](absl::StatusOr<StreamPtr> stream) mutable {
-                  if (!stream.ok()) return call->done(stream.status());
-                  call->stream = *std::move(stream);
-                  BeginRead(call);
-                });
-}
-
-void ReadOperations::BeginRead(const std::shared_ptr<ReadCall>& call) {
-  const Account& account = router_->account();
-  if (!call->address.arn.empty() || !call->address.id.empty()) {
-    const absl::StatusOr<StreamRef> ref = ResolveStream(call->address, account);
-    if (!ref.ok()) return call->done(ref.status());
-    const bool names_other =
-        !ref->name.empty() && ref->name != call->stream->name;
-    if (names_other || ref->id.value_or(call->stream->id) != call->stream->id) {
-      return call->done(
-          MakeError(ErrorReason::kInvalidArgument,
-                    absl::StrCat("the ShardIterator belongs to stream '",
-                                 call->stream->name, "', but ",
-                                 names_other ? "StreamARN" : "StreamId",
-                                 " refers to another stream")));
-    }
-  }
-  call->shard = call->stream->FindShard(call->iterator.shard.shard);
-  if (call->shard == nullptr) {
-    return call->done(ShardNotFound(ShardIdToString(call->iterator.shard.shard),
-                                    call->stream->name, account));
-  }
-  if (call->dry_run) return call->done(DryRunSucceeded());
-  const absl::Duration left = call->deadline - clock_->MonotonicNow();
-  rates_->EnterGetRecords(
-      *call->stream, *call->shard, left,
-      [this, call](const absl::Status& admitted) {
-        if (admitted.ok())
-          return call->with_log_time ? StampLog(call) : AwaitFresh(call);
-        traffic_->AddRead(call->iterator.shard, "", {.throttled = 1},
-                          absl::ZeroDuration(), clock_->WallNow());
-        call->done(admitted);
-      });
+  CO_ASSIGN_OR_RETURN(AdmittedRead found,
+                      co_await Read(position, request, context));
+  if (log_time_ms.has_value() && position.shard->group != group)
+    log_time_ms = 0;
+  GetRecordsResponse response =
+      ResponseOf(position, iterator.generation + 1, std::move(found));
+  response.log_time_ms = log_time_ms;
+  co_return response;
 }
 
 // The entry follows all puts that the leader has stamped, even those that wait
 // for a slow disk. No later entry of the group gets an earlier stamp.
-void ReadOperations::StampLog(const std::shared_ptr<ReadCall>& call) {
-  call->stamped_group = call->shard->NewestExtent().group;
-  replicas_->Propose(ProposalOfCommand(
-      call->stamped_group, EmptyClaimsCommand().SerializeAsString(),
-      call->deadline - clock_->MonotonicNow(),
-      [this, call](const ProposalOutcome& outcome) {
-        if (!outcome.status.ok()) return call->done(outcome.status);
-        call->stamp_ms = outcome.stamp_ms;
-        WorkPool::Job job = [this, call] { AwaitFresh(call); };
-        if (!pool_->TrySchedule(job)) call->done(TooManyReads());
-      }));
+Task<absl::StatusOr<int64_t>> ReadOperations::StampLog(
+    GroupId group, RequestContext context) const {
+  const ProposalOutcome outcome = co_await ProposeCommand(
+      parts_.replicas, group, EmptyClaimsCommand(), context);
+  CO_RETURN_IF_ERROR(outcome.status);
+  const bool has_entered = co_await parts_.pool->TryEnter();
+  if (!has_entered) co_return TooManyReads();
+  co_return outcome.stamp_ms;
 }
 
-void ReadOperations::AwaitFresh(const std::shared_ptr<ReadCall>& call) {
-  call->placement_version = reader_->placement_version();
-  if (read_from_ == ReadFrom::kNearest && !call->has_refreshed &&
-      !call->with_log_time &&
-      reader_->StateOf(*call->stream, *call->shard).exists &&
-      !reader_->IsElsewhere(*call->shard, call->iterator.next)) {
-    return ScheduleRead(call);
+Task<absl::StatusOr<ReadOperations::AdmittedRead>> ReadOperations::Read(
+    ShardPosition& position, const GetRecordsRequest& request,
+    RequestContext context) const {
+  for (bool has_refreshed = false;;) {
+    const uint64_t placement = parts_.reader->placement_version();
+    const bool may_be_stale =
+        parts_.read_from == ReadFrom::kNearest && !has_refreshed &&
+        !request.with_log_time &&
+        parts_.reader->StateOf(*position.stream, *position.shard).exists &&
+        !parts_.reader->IsElsewhere(*position.shard, position.next);
+    if (!may_be_stale)
+      CO_RETURN_IF_ERROR(co_await AwaitFresh(position, position.next, context));
+    CO_RETURN_IF_ERROR(co_await EnterPool(position, position.next));
+    CO_ASSIGN_OR_RETURN(AdmittedRead found, ReadOnce(position, request));
+    // The barrier was for another replica than the one that has been read.
+    if (placement != parts_.reader->placement_version()) continue;
+    if (found.read.outcome != ReadOutcome::kNotHereYet) {
+      if (!found.read.skipped_expired || !position.is_checkpoint)
+        co_return found;
+      // Only the records after a checkpoint can be missed.
+      position.is_checkpoint = false;
+      ++position.next;
+      continue;
+    }
+    // Either this replica lags, or the log was dropped and the catalog here
+    // lags.
+    if (std::exchange(has_refreshed, true)) break;
+    found.ticket = Ticket();
+    CO_ASSIGN_OR_RETURN(StreamPtr fresh, co_await parts_.router->FindFresh(
+                                             position.stream->id, context));
+    CO_RETURN_IF_ERROR(
+        Adopt(position, std::move(fresh), position.shard->index));
   }
-  fresh_shards_->Find(call->stream, call->shard->index, call->iterator.next,
-                      call->deadline - clock_->MonotonicNow(),
-                      [this, call](absl::StatusOr<StreamPtr> fresh) {
-                        if (Adopt(*call, std::move(fresh))) ScheduleRead(call);
-                      });
+  if (position.stream->status == StreamStatus::kDeleting)
+    co_return ShardIsGone(position, parts_.router->account());
+  co_return NotHereYet(*position.stream, *position.shard);
 }
 
-bool ReadOperations::Adopt(ReadCall& call,
-                           absl::StatusOr<StreamPtr> stream) const {
-  if (!stream.ok()) {
-    call.done(stream.status());
-    return false;
-  }
-  const ShardIndex index = call.iterator.shard.shard;
-  call.stream = *std::move(stream);
-  call.shard = call.stream->FindShard(index);
-  if (call.shard != nullptr) return true;
-  call.done(ShardNotFound(ShardIdToString(index), call.stream->name,
-                          router_->account()));
-  return false;
-}
-
-void ReadOperations::ScheduleRead(const std::shared_ptr<ReadCall>& call) {
-  WorkPool* const pool =
-      PoolFor(*call->stream, *call->shard, call->iterator.next);
-  WorkPool::Job job = [this, call] { Read(call); };
-  if (!pool->TrySchedule(job)) call->done(TooManyReads());
-}
-
-void ReadOperations::Read(const std::shared_ptr<ReadCall>& call) {
+absl::StatusOr<ReadOperations::AdmittedRead> ReadOperations::ReadOnce(
+    const ShardPosition& position, const GetRecordsRequest& request) const {
+  const Stream& stream = *position.stream;
   // Before it takes memory that other reads need.
-  absl::Status downloaded =
-      reader_->AwaitTier(*call->stream, *call->shard, call->iterator.next);
-  if (!downloaded.ok()) return call->done(std::move(downloaded));
-  absl::StatusOr<Ticket> ticket =
-      admission_->AdmitUpTo(call->stream->name, call->limits.bytes_max,
-                            std::min(call->limits.bytes_max, kReadBytesMin));
-  if (!ticket.ok()) return call->done(ticket.status());
-  RunLimits limits = call->limits;
-  limits.bytes_max = ticket->bytes();
-  absl::StatusOr<ShardRead> read =
-      reader_->Read(*call->stream, *call->shard, call->iterator.next, limits);
-  ticket->ShrinkTo(read.ok() ? read->run.bytes : 0);
-  if (!read.ok()) return call->done(read.status());
-  // The barrier was for another replica than the one that has been read.
-  if (call->placement_version != reader_->placement_version())
-    return AwaitFresh(call);
-  if (read->outcome == ReadOutcome::kNotHereYet) return ReadAfterRefresh(call);
-  // Only the records after a checkpoint can be missed.
-  if (read->skipped_expired &&
-      call->iterator.generation == kCheckpointGeneration) {
-    ++call->iterator.generation;
-    ++call->iterator.next;
-    return ScheduleRead(call);
-  }
-  call->done(ResponseOf(*call, *std::move(read), *std::move(ticket)));
+  RETURN_IF_ERROR(
+      parts_.reader->AwaitTier(stream, *position.shard, position.next));
+  const size_t bytes_max = std::min(request.bytes_max, kGetRecordsBytesMax);
+  ASSIGN_OR_RETURN(Ticket ticket, parts_.admission->AdmitUpTo(
+                                      stream.name, bytes_max,
+                                      std::min(bytes_max, kReadBytesMin)));
+  RunLimits limits;
+  limits.records_max = static_cast<uint32_t>(
+      request.limit == 0 ? kGetRecordsMax : request.limit);
+  limits.bytes_max = ticket.bytes();
+  ASSIGN_OR_RETURN(ShardRead read, parts_.reader->Read(stream, *position.shard,
+                                                       position.next, limits));
+  ticket.ShrinkTo(read.run.bytes);
+  return AdmittedRead{std::move(read), std::move(ticket)};
 }
 
-// Either this replica lags, or the log was dropped and the catalog here lags.
-void ReadOperations::ReadAfterRefresh(const std::shared_ptr<ReadCall>& call) {
-  if (std::exchange(call->has_refreshed, true)) {
-    return call->done(call->stream->status == StreamStatus::kDeleting
-                          ? ShardNotFound(ShardIdToString(call->shard->index),
-                                          call->stream->name,
-                                          router_->account())
-                          : NotHereYet(*call->stream, *call->shard));
-  }
-  router_->FindFresh(call->stream->id, call->deadline - clock_->MonotonicNow(),
-                     [this, call](absl::StatusOr<StreamPtr> fresh) {
-                       if (Adopt(*call, std::move(fresh))) AwaitFresh(call);
-                     });
-}
-
-GetRecordsResponse ReadOperations::ResponseOf(const ReadCall& call,
-                                              ShardRead read, Ticket ticket) {
+GetRecordsResponse ReadOperations::ResponseOf(const ShardPosition& position,
+                                              uint32_t generation,
+                                              AdmittedRead found) const {
+  const Stream& stream = *position.stream;
+  const Shard& shard = *position.shard;
+  const ShardKey key{stream.id, shard.index};
+  ShardRead& read = found.read;
   const uint64_t bytes = CountedBytes(read.run);
-  rates_->CountRead(*call.stream, *call.shard, bytes);
+  parts_.rates->CountRead(stream, shard, bytes);
   GetRecordsResponse response;
   response.millis_behind_latest = read.millis_behind_latest;
   // Only for the metrics: clients poll without a pause until their lag is 0.
-  if (read_from_ == ReadFrom::kNearest && reader_->IsStale(*call.shard, read))
+  if (parts_.read_from == ReadFrom::kNearest &&
+      parts_.reader->IsStale(shard, read))
     read.MarkStale();
-  traffic_->AddRead(call.iterator.shard, "",
-                    {.records = read.run.record_count,
-                     .bytes = bytes,
-                     .skips = read.skipped_expired ? 1u : 0u},
-                    absl::Milliseconds(read.millis_behind_latest),
-                    clock_->WallNow());
+  parts_.traffic->AddRead(key, "",
+                          {.records = read.run.record_count,
+                           .bytes = bytes,
+                           .skips = read.skipped_expired ? 1u : 0u},
+                          absl::Milliseconds(read.millis_behind_latest),
+                          parts_.clock->WallNow());
   response.skipped_expired = read.skipped_expired;
-  if (call.with_log_time) {
-    const bool has_moved =
-        call.shard->NewestExtent().group != call.stamped_group;
-    response.log_time_ms = has_moved ? 0 : call.stamp_ms;
-  }
   // The last records come with an iterator, as from a shard that goes on, and
   // the end after them: some readers overlook records without an iterator.
   if (read.outcome == ReadOutcome::kEnd)
-    response.child_shards = ChildrenOf(*call.stream, call.shard->index);
+    response.child_shards = ChildrenOf(stream, shard.index);
   if (response.child_shards.empty()) {
     const Counter next = std::max(read.run.next, kFirstPosition);
-    const absl::Time now = clock_->WallNow();
-    response.next_shard_iterator = EncodeShardIterator(
-        *signer_, {call.iterator.shard, next, call.iterator.generation + 1},
-        now);
+    const absl::Time now = parts_.clock->WallNow();
+    response.next_shard_iterator =
+        EncodeShardIterator(*parts_.signer, {key, next, generation}, now);
     if (read.run.record_count == 0) {
       response.continuation_sequence_number =
-          ContinuationOf(*call.shard, next, read.run, now);
+          ContinuationOf(shard, next, read.run, now);
     }
   }
   response.records = std::move(read.run);
-  response.encrypted = IsEncrypted(*call.stream);
-  response.ticket = std::move(ticket);
+  response.encrypted = IsEncrypted(stream);
+  response.ticket = std::move(found.ticket);
   return response;
+}
+
+absl::Status ReadOperations::Adopt(ShardPosition& position, StreamPtr stream,
+                                   ShardIndex index) const {
+  position.stream = std::move(stream);
+  position.shard = position.stream->FindShard(index);
+  if (position.shard != nullptr) return absl::OkStatus();
+  return ShardNotFound(ShardIdToString(index), position.stream->name,
+                       parts_.router->account());
+}
+
+Task<absl::Status> ReadOperations::AwaitFresh(ShardPosition& position,
+                                              Counter from,
+                                              RequestContext context) const {
+  const ShardIndex index = position.shard->index;
+  CO_ASSIGN_OR_RETURN(StreamPtr fresh,
+                      co_await parts_.fresh_shards->Find(position.stream, index,
+                                                         from, context));
+  co_return Adopt(position, std::move(fresh), index);
+}
+
+Task<absl::Status> ReadOperations::EnterPool(const ShardPosition& position,
+                                             Counter from) const {
+  WorkPool* const pool = parts_.reader->PoolFor(
+      position.stream->id, *position.shard, from, parts_.pool, parts_.far_pool);
+  const bool has_entered = co_await pool->TryEnter();
+  if (!has_entered) co_return TooManyReads();
+  co_return absl::OkStatus();
 }
 
 }  // namespace trireme

@@ -6,7 +6,8 @@
 #ifndef TRIREME_SERVER_STREAMS_READING_READ_OPERATIONS_H_
 #define TRIREME_SERVER_STREAMS_READING_READ_OPERATIONS_H_
 
-#include <memory>
+#include <cstdint>
+#include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -39,84 +40,78 @@ struct ShardPosition {
 
 class ReadOperations {
  public:
-  // All pointers must outlive this.
-  ReadOperations(ReadFrom read_from, Router* router, Replicas* replicas,
-                 FreshShards* fresh_shards, const ShardReader* reader,
-                 const TokenSigner* signer, Admission* admission,
-                 const RateLimits* rates, TrafficMetrics* traffic,
-                 WorkPool* pool, WorkPool* far_pool, Clock* clock)
-      : read_from_(read_from),
-        router_(router),
-        replicas_(replicas),
-        fresh_shards_(fresh_shards),
-        reader_(reader),
-        signer_(signer),
-        admission_(admission),
-        rates_(rates),
-        traffic_(traffic),
-        pool_(pool),
-        far_pool_(far_pool),
-        clock_(clock) {}
+  // All must outlive it.
+  struct Parts {
+    ReadFrom read_from = ReadFrom::kLeader;
+    Router* router = nullptr;
+    Replicas* replicas = nullptr;
+    FreshShards* fresh_shards = nullptr;
+    const ShardReader* reader = nullptr;
+    const TokenSigner* signer = nullptr;
+    Admission* admission = nullptr;
+    const RateLimits* rates = nullptr;
+    TrafficMetrics* traffic = nullptr;
+    WorkPool* pool = nullptr;
+    WorkPool* far_pool = nullptr;  // For what waits for other cells.
+    Clock* clock = nullptr;
+  };
 
-  void GetShardIterator(const GetShardIteratorRequest& request,
-                        absl::Duration timeout,
-                        Done<GetShardIteratorResponse> done);
-  void GetRecords(const GetRecordsRequest& request, absl::Duration timeout,
-                  Done<GetRecordsResponse> done);
+  explicit ReadOperations(const Parts& parts) : parts_(parts) {}
+
+  Task<absl::StatusOr<GetShardIteratorResponse>> GetShardIterator(
+      GetShardIteratorRequest request, RequestContext context);
+  Task<absl::StatusOr<GetRecordsResponse>> GetRecords(GetRecordsRequest request,
+                                                      RequestContext context);
 
   // Where a request wants to begin. `names`, for errors, are constants.
-  void FindPosition(const GetShardIteratorRequest& request,
-                    const PositionNames& names, absl::Duration timeout,
-                    Done<ShardPosition> done);
+  Task<absl::StatusOr<ShardPosition>> FindPosition(
+      GetShardIteratorRequest request, const PositionNames& names,
+      RequestContext context);
   // With `read: leader`, waits briefly for all records that the shard has
   // acknowledged. If they do not arrive, it marks the position as unconfirmed.
-  void Confirm(ShardPosition position, absl::Duration timeout,
-               Done<ShardPosition> done);
+  Task<absl::StatusOr<ShardPosition>> Confirm(ShardPosition position,
+                                              RequestContext context);
 
  private:
-  void ConfirmCatalog(ShardPosition position, absl::Duration timeout,
-                      Done<ShardPosition> done);
-  struct PositionCall;
-  struct ReadCall;
+  // Records, and their share of the node's memory for reads.
+  struct AdmittedRead {
+    ShardRead read;
+    Ticket ticket;
+  };
 
-  void FindPositionIn(const std::shared_ptr<PositionCall>& call,
-                      StreamPtr stream);
-  // Fails the call with `why`, unless a fresh catalog leads to another result.
-  void FailOrRefresh(const std::shared_ptr<PositionCall>& call,
-                     absl::Status why);
-  // Once what the position depends on is here.
-  void Locate(const std::shared_ptr<PositionCall>& call);
-  // Whose threads may wait for what is read of the shard from there on.
-  WorkPool* PoolFor(const Stream& stream, const Shard& shard,
-                    Counter from) const {
-    return reader_->PoolFor(stream.id, shard, from, pool_, far_pool_);
-  }
-  void BeginRead(const std::shared_ptr<ReadCall>& call);
-  void StampLog(const std::shared_ptr<ReadCall>& call);
-  void AwaitFresh(const std::shared_ptr<ReadCall>& call);
-  // Continues the call with a newer version of its stream; false when that
-  // has ended the call.
-  bool Adopt(ReadCall& call, absl::StatusOr<StreamPtr> stream) const;
-  void ScheduleRead(const std::shared_ptr<ReadCall>& call);
-  // These run on the pool.
-  void Read(const std::shared_ptr<ReadCall>& call);
-  void ReadAfterRefresh(const std::shared_ptr<ReadCall>& call);
-  GetRecordsResponse ResponseOf(const ReadCall& call, ShardRead read,
-                                Ticket ticket);
+  // It sets `may_be_replaced` if a newer catalog could avoid its error.
+  Task<absl::StatusOr<ShardPosition>> FindPositionIn(
+      StreamPtr stream, const GetShardIteratorRequest& request,
+      const PositionNames& names, bool* may_be_replaced,
+      RequestContext context) const;
+  // Completes a position that depends on the shard's records. It blocks.
+  absl::StatusOr<ShardPosition> Locate(ShardPosition position,
+                                       const ShardState& state,
+                                       const StartingPosition& start) const;
 
-  // Set at construction.
-  const ReadFrom read_from_;
-  Router* const router_;
-  Replicas* const replicas_;
-  FreshShards* const fresh_shards_;
-  const ShardReader* const reader_;
-  const TokenSigner* const signer_;
-  Admission* const admission_;
-  const RateLimits* const rates_;
-  TrafficMetrics* const traffic_;
-  WorkPool* const pool_;
-  WorkPool* const far_pool_;  // For what waits for other cells.
-  Clock* const clock_;
+  // Returns the time of a new entry in the group's log.
+  Task<absl::StatusOr<int64_t>> StampLog(GroupId group,
+                                         RequestContext context) const;
+  // Updates the position if the shard has moved or the checkpoint has expired.
+  Task<absl::StatusOr<AdmittedRead>> Read(ShardPosition& position,
+                                          const GetRecordsRequest& request,
+                                          RequestContext context) const;
+  absl::StatusOr<AdmittedRead> ReadOnce(const ShardPosition& position,
+                                        const GetRecordsRequest& request) const;
+  GetRecordsResponse ResponseOf(const ShardPosition& position,
+                                uint32_t generation, AdmittedRead found) const;
+
+  // Points the position at that shard of that version of its stream.
+  absl::Status Adopt(ShardPosition& position, StreamPtr stream,
+                     ShardIndex index) const;
+  // Waits until this node has the shard's records from that counter on.
+  Task<absl::Status> AwaitFresh(ShardPosition& position, Counter from,
+                                RequestContext context) const;
+  // Continues on a pool whose threads may wait for those records.
+  Task<absl::Status> EnterPool(const ShardPosition& position,
+                               Counter from) const;
+
+  const Parts parts_;  // Set at construction.
 };
 
 }  // namespace trireme

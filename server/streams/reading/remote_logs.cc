@@ -75,28 +75,32 @@ std::optional<ShardState> RemoteLogs::StateOf(ShardKey log) const {
   return known->second.state;
 }
 
-void RemoteLogs::Ask(const v1::NodeCall& question, absl::Duration timeout,
-                     Done done) {
-  calls_->Send(question, timeout,
-               [this, question, done = std::move(done)](
-                   absl::StatusOr<v1::NodeReply> answer) mutable {
-                 if (answer.ok()) Learn(question, *answer);
-                 done(std::move(answer));
-               });
+Task<absl::StatusOr<v1::NodeReply>> RemoteLogs::Ask(v1::NodeCall question,
+                                                    RequestContext context) {
+  absl::StatusOr<v1::NodeReply> answer =
+      co_await calls_->Send(question, context);
+  if (answer.ok()) Learn(question, *answer);
+  co_return answer;
 }
 
-absl::StatusOr<v1::NodeReply> RemoteLogs::Ask(const v1::NodeCall& question,
-                                              absl::Duration timeout) {
+Task<absl::StatusOr<v1::NodeReply>> RemoteLogs::AskWithin(
+    v1::NodeCall question, absl::Duration timeout) {
+  co_return co_await Ask(std::move(question), RequestContext(clock_, timeout));
+}
+
+absl::StatusOr<v1::NodeReply> RemoteLogs::AskAndWait(
+    const v1::NodeCall& question, absl::Duration timeout) {
   struct Answered {
     MonotonicEvent event;
     absl::StatusOr<v1::NodeReply> answer =
         absl::UnavailableError("this node is shutting down");
   };
   const auto answered = std::make_shared<Answered>();
-  Ask(question, timeout, [answered](absl::StatusOr<v1::NodeReply> answer) {
-    answered->answer = std::move(answer);
-    answered->event.Set();
-  });
+  Start(AskWithin(question, timeout),
+        [answered](absl::StatusOr<v1::NodeReply> answer) {
+          answered->answer = std::move(answer);
+          answered->event.Set();
+        });
   // Nobody answers any more when the node stops.
   if (!answered->event.WaitFor(timeout + kPollTimeout)) {
     return MakeError(ErrorReason::kNoLeader,
@@ -114,7 +118,8 @@ absl::StatusOr<std::vector<ProducerRow>> RemoteLogs::ProducersOf(
     const LogPlace& place) {
   v1::NodeCall question = AboutLog(place, /*fresh=*/true);
   question.set_producers(true);
-  ASSIGN_OR_RETURN(const v1::NodeReply answer, Ask(question, kPollTimeout));
+  ASSIGN_OR_RETURN(const v1::NodeReply answer,
+                   AskAndWait(question, kPollTimeout));
   std::vector<ProducerRow> rows;
   for (const std::string& encoded : answer.producers()) {
     ASSIGN_OR_RETURN(ProducerRow row, DecodeProducerRow(encoded));
@@ -171,7 +176,7 @@ void RemoteLogs::Follow(const LogPlace& place, ShardIndex shard) {
     if (std::exchange(known.polled, true)) return;
     known.next = known.state.value_or(ShardState()).next;
   }
-  Poll(place);
+  Start(Poll(place));
 }
 
 void RemoteLogs::Unfollow(ShardKey log) {
@@ -179,53 +184,55 @@ void RemoteLogs::Unfollow(ShardKey log) {
   --known_[log].followers;
 }
 
-void RemoteLogs::Poll(const LogPlace& place) {
+Task<> RemoteLogs::Poll(LogPlace place) {
+  for (;;) {
+    const v1::NodeCall question = NextPoll(place);
+    absl::StatusOr<v1::NodeReply> answer =
+        co_await AskWithin(question, kPollTimeout);
+    const bool is_answer = answer.ok() && answer->states_size() == 1;
+    if (!is_answer) answer = v1::NodeReply();
+    const std::optional<ShardIndex> shard = NotePolled(place.log, *answer);
+    // What is held would not go on any more.
+    if (!shard.has_value()) co_return tails_->Forget(place.log);
+    const bool has_ended = !is_answer || !answer->states(0).exists() ||
+                           answer->states(0).has_end();
+    for (const v1::GrantedClaim& claim : answer->claims()) {
+      claims_->OnDecidedElsewhere(
+          {{place.log.stream, *shard}, claim.consumer()}, claim.subscription(),
+          /*refused_for_ms=*/0);
+    }
+    if (is_answer) {
+      const Counter from = question.read().from();
+      tails_->OnArrived(place.group, place.log, from,
+                        TakeBlocks(place.log, from, *answer), has_ended);
+    }
+    if (has_ended) co_await timers_->Sleep(kPollPause);
+  }
+}
+
+v1::NodeCall RemoteLogs::NextPoll(const LogPlace& place) {
   v1::NodeCall question = AboutLog(place, /*fresh=*/false);
   v1::ReadLog& read = *question.mutable_read();
   read.set_bytes_max(kPollBytes);
   read.set_wait_ms(absl::ToInt64Milliseconds(kPollWait));
-  {
-    absl::MutexLock lock(&mu_);
-    const Known& known = known_[place.log];
-    read.set_from(known.next);
-    question.set_shard(known.shard.value());
-  }
-  Ask(question, kPollTimeout,
-      [this, place, from = read.from()](absl::StatusOr<v1::NodeReply> answer) {
-        OnPolled(place, from, std::move(answer));
-      });
+  absl::MutexLock lock(&mu_);
+  const Known& known = known_[place.log];
+  read.set_from(known.next);
+  question.set_shard(known.shard.value());
+  return question;
 }
 
-void RemoteLogs::OnPolled(const LogPlace& place, Counter from,
-                          absl::StatusOr<v1::NodeReply> answer) {
-  const bool is_answer = answer.ok() && answer->states_size() == 1;
-  const bool has_ended =
-      !is_answer || !answer->states(0).exists() || answer->states(0).has_end();
-  bool is_followed = false;
-  ShardIndex shard;
-  {
-    absl::MutexLock lock(&mu_);
-    Known& known = known_[place.log];
-    shard = known.shard;
-    is_followed = known.followers > 0;
-    known.polled = is_followed;
-    if (is_followed && is_answer && answer->blocks_size() > 0) {
-      const v1::LogBlock& last = *answer->blocks().rbegin();
-      known.next = std::max(known.next, last.first() + last.record_count());
-    }
+std::optional<ShardIndex> RemoteLogs::NotePolled(ShardKey log,
+                                                 const v1::NodeReply& answer) {
+  absl::MutexLock lock(&mu_);
+  Known& known = known_[log];
+  known.polled = known.followers > 0;
+  if (!known.polled) return std::nullopt;
+  if (answer.blocks_size() > 0) {
+    const v1::LogBlock& last = *answer.blocks().rbegin();
+    known.next = std::max(known.next, last.first() + last.record_count());
   }
-  // What is held would not go on any more.
-  if (!is_followed) return tails_->Forget(place.log);
-  if (is_answer) {
-    for (const v1::GrantedClaim& claim : answer->claims()) {
-      claims_->OnDecidedElsewhere({{place.log.stream, shard}, claim.consumer()},
-                                  claim.subscription(), /*refused_for_ms=*/0);
-    }
-    tails_->OnArrived(place.group, place.log, from,
-                      TakeBlocks(place.log, from, *answer), has_ended);
-  }
-  if (!has_ended) return Poll(place);
-  timers_->After(kPollPause, [this, place] { Poll(place); });
+  return known.shard;
 }
 
 }  // namespace trireme

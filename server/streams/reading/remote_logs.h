@@ -18,12 +18,13 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_map.h"
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "replication/replicas.h"
+#include "server/base/api/request_context.h"
+#include "server/base/api/task.h"
 #include "server/base/api/timers.h"
 #include "server/base/peers/node_calls.h"
 #include "server/streams/reading/shard_tail.h"
@@ -53,11 +54,14 @@ class RemoteLogs {
   std::optional<ShardState> StateOf(ShardKey log) const;
 
   // Asks the question's group until it answers, or the time is up.
-  using Done = absl::AnyInvocable<void(absl::StatusOr<v1::NodeReply>)>;
-  void Ask(const v1::NodeCall& question, absl::Duration timeout, Done done);
+  Task<absl::StatusOr<v1::NodeReply>> Ask(v1::NodeCall question,
+                                          RequestContext context);
+  // The same for the node's own work.
+  Task<absl::StatusOr<v1::NodeReply>> AskWithin(v1::NodeCall question,
+                                                absl::Duration timeout);
   // The same; blocks.
-  absl::StatusOr<v1::NodeReply> Ask(const v1::NodeCall& question,
-                                    absl::Duration timeout);
+  absl::StatusOr<v1::NodeReply> AskAndWait(const v1::NodeCall& question,
+                                           absl::Duration timeout);
 
   // Whether the node that answered a read may have removed records that have
   // yet to expire here. That lasts for a moment after the clocks jump.
@@ -81,9 +85,12 @@ class RemoteLogs {
   };
 
   void Learn(const v1::NodeCall& question, const v1::NodeReply& answer);
-  void Poll(const LogPlace& place);
-  void OnPolled(const LogPlace& place, Counter from,
-                absl::StatusOr<v1::NodeReply> answer);
+  // Fills the log's tail for as long as the log is followed.
+  Task<> Poll(LogPlace place);
+  v1::NodeCall NextPoll(const LogPlace& place);
+  // Returns the log's shard, or nothing if nobody follows it any more.
+  std::optional<ShardIndex> NotePolled(ShardKey log,
+                                       const v1::NodeReply& answer);
   void Prune(absl::Duration now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   // Set at construction.

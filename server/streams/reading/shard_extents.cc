@@ -31,64 +31,27 @@ std::vector<LogPlace> LogsOf(const Stream& stream) {
   return places;
 }
 
-struct FreshShards::Search {
-  StreamPtr stream;
-  ShardIndex shard;
-  Counter from = 0;
-  absl::Duration deadline;  // Monotonic.
-  FoundStream found;
-};
-
-void FreshShards::Find(StreamPtr stream, ShardIndex shard, Counter from,
-                       absl::Duration timeout, FoundStream found) {
-  auto search = std::make_shared<Search>();
-  search->stream = std::move(stream);
-  search->shard = shard;
-  search->from = from;
-  search->deadline = clock_->MonotonicNow() + timeout;
-  search->found = std::move(found);
-  Await(search);
-}
-
-void FreshShards::Await(const std::shared_ptr<Search>& search) {
-  const Shard* const shard = search->stream->FindShard(search->shard);
-  if (shard == nullptr) return search->found(std::move(search->stream));
-  const StreamId stream = search->stream->id;
-  std::vector<LogPlace> places = {
-      {shard->group, {stream, shard->NewestExtent().log}}};
-  for (const Extent& extent : shard->earlier) {
-    if (search->from < extent.end)
-      places.push_back({extent.group, {stream, extent.log}});
+Task<absl::StatusOr<StreamPtr>> FreshShards::Find(StreamPtr stream,
+                                                  ShardIndex index,
+                                                  Counter from,
+                                                  RequestContext context) {
+  const StreamId id = stream->id;
+  for (const Shard* shard = stream->FindShard(index); shard != nullptr;) {
+    const LogPlace newest{shard->group, {id, shard->NewestExtent().log}};
+    std::vector<LogPlace> places(1, newest);
+    for (const Extent& extent : shard->earlier) {
+      if (from < extent.end) places.push_back({extent.group, {id, extent.log}});
+    }
+    CO_RETURN_IF_ERROR(co_await logs_->AwaitFresh(std::move(places), context));
+    if (shard->end.has_value() || !logs_->StateOf(newest).end.has_value())
+      break;
+    // Its newest log here was sealed, and the catalog here does not say why.
+    const auto log_before = shard->moved_log;
+    CO_ASSIGN_OR_RETURN(stream, co_await router_->FindFresh(id, context));
+    shard = stream->FindShard(index);
+    if (shard != nullptr && shard->moved_log == log_before) break;
   }
-  logs_->AwaitFresh(places, search->deadline - clock_->MonotonicNow(),
-                    [this, search](absl::Status status) {
-                      if (!status.ok()) return search->found(std::move(status));
-                      if (MayHaveMoved(*search)) return Follow(search);
-                      search->found(std::move(search->stream));
-                    });
-}
-
-bool FreshShards::MayHaveMoved(const Search& search) const {
-  const Shard& shard = *search.stream->FindShard(search.shard);
-  const Extent newest = shard.NewestExtent();
-  const ShardState state =
-      logs_->StateOf({newest.group, {search.stream->id, newest.log}});
-  return state.end.has_value() && !shard.end.has_value();
-}
-
-void FreshShards::Follow(const std::shared_ptr<Search>& search) {
-  const absl::Duration left = search->deadline - clock_->MonotonicNow();
-  router_->FindFresh(
-      search->stream->id, left, [this, search](absl::StatusOr<StreamPtr> now) {
-        if (!now.ok()) return search->found(std::move(now));
-        const Shard& before = *search->stream->FindShard(search->shard);
-        const Shard* const shard = (*now)->FindShard(search->shard);
-        const bool has_moved =
-            shard != nullptr && shard->moved_log != before.moved_log;
-        search->stream = *std::move(now);
-        if (has_moved) return Await(search);
-        search->found(std::move(search->stream));
-      });
+  co_return stream;
 }
 
 }  // namespace trireme

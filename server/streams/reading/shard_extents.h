@@ -3,12 +3,10 @@
 #ifndef TRIREME_SERVER_STREAMS_READING_SHARD_EXTENTS_H_
 #define TRIREME_SERVER_STREAMS_READING_SHARD_EXTENTS_H_
 
-#include <memory>
+#include <vector>
 
-#include "absl/time/time.h"
 #include "server/base/api/router.h"
 #include "server/streams/reading/shard_logs.h"
-#include "storage/base/clock.h"
 #include "storage/base/ids.h"
 #include "storage/catalog/catalog.h"
 
@@ -27,27 +25,19 @@ std::vector<LogPlace> LogsOf(const Stream& stream);
 class FreshShards {
  public:
   // All pointers must outlive this.
-  FreshShards(Router* router, const ShardLogs* logs, Clock* clock)
-      : router_(router), logs_(logs), clock_(clock) {}
+  FreshShards(Router* router, const ShardLogs* logs)
+      : router_(router), logs_(logs) {}
 
-  // Calls `found` once, on a thread that must not block: with the stream as it
-  // is known once all records of the shard with counter `from` or above are
-  // here. The shard may be none of it, then or before.
-  void Find(StreamPtr stream, ShardIndex shard, Counter from,
-            absl::Duration timeout, FoundStream found);
+  // Returns the stream as it is known once all records of the shard with
+  // counter `from` or above are here. The shard may be none of it, then or
+  // before. It continues on a thread that must not block.
+  Task<absl::StatusOr<StreamPtr>> Find(StreamPtr stream, ShardIndex index,
+                                       Counter from, RequestContext context);
 
  private:
-  struct Search;
-
-  void Await(const std::shared_ptr<Search>& search);
-  // Its newest log here was sealed, and the catalogue here does not say why.
-  bool MayHaveMoved(const Search& search) const;
-  void Follow(const std::shared_ptr<Search>& search);
-
   // Set at construction.
   Router* const router_;
   const ShardLogs* const logs_;
-  Clock* const clock_;
 };
 
 }  // namespace trireme

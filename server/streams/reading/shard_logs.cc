@@ -5,7 +5,8 @@
 #include <set>
 #include <utility>
 
-#include "server/base/api/barriers.h"
+#include "server/base/api/replica_tasks.h"
+#include "server/base/api/when_all.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 
@@ -43,7 +44,8 @@ ShardState ShardLogs::StateOf(const LogPlace& place) const {
 
 absl::Status ShardLogs::Learn(const LogPlace& place) const {
   if (Knows(place)) return absl::OkStatus();
-  return remote_->Ask(AboutLog(place, /*fresh=*/true), kAnswerTimeout).status();
+  return remote_->AskAndWait(AboutLog(place, /*fresh=*/true), kAnswerTimeout)
+      .status();
 }
 
 absl::StatusOr<bool> ShardLogs::TryRead(const LogPlace& place, Counter from,
@@ -99,7 +101,7 @@ absl::StatusOr<bool> ShardLogs::ReadRemote(const LogPlace& place, Counter from,
   read.set_bytes_max(bytes_max);
   read.set_horizon_ms(horizon_ms);
   ASSIGN_OR_RETURN(const v1::NodeReply answer,
-                   remote_->Ask(question, kAnswerTimeout));
+                   remote_->AskAndWait(question, kAnswerTimeout));
   *state = StateIn(answer);
   if (answer.blocks().empty() && state->next > from &&
       remote_->IsAheadInTime(answer)) {
@@ -125,28 +127,24 @@ absl::StatusOr<Counter> ShardLogs::FindTime(const LogPlace& place,
   v1::NodeCall question = AboutLog(place, /*fresh=*/true);
   question.set_first_since_ms(time_ms);
   ASSIGN_OR_RETURN(const v1::NodeReply answer,
-                   remote_->Ask(question, kAnswerTimeout));
+                   remote_->AskAndWait(question, kAnswerTimeout));
   *state = StateIn(answer);
   return answer.found();
 }
 
-void ShardLogs::AwaitFresh(const std::vector<LogPlace>& places,
-                           absl::Duration timeout,
-                           absl::AnyInvocable<void(absl::Status)> done) const {
-  AwaitFreshOnce(places, timeout,
-                 [this, places, timeout, version = placement_version(),
-                  done = std::move(done)](absl::Status status) mutable {
-                   // Another cell's answer says nothing about a replica that
-                   // this node has taken over meanwhile.
-                   if (status.ok() && version != placement_version())
-                     return AwaitFresh(places, timeout, std::move(done));
-                   done(std::move(status));
-                 });
+Task<absl::Status> ShardLogs::AwaitFresh(std::vector<LogPlace> places,
+                                         RequestContext context) const {
+  for (;;) {
+    const uint64_t version = placement_version();
+    CO_RETURN_IF_ERROR(co_await AwaitFreshOnce(places, context));
+    // Another cell's answer says nothing about a replica that this node has
+    // taken over meanwhile.
+    if (version == placement_version()) co_return absl::OkStatus();
+  }
 }
 
-void ShardLogs::AwaitFreshOnce(
-    const std::vector<LogPlace>& places, absl::Duration timeout,
-    absl::AnyInvocable<void(absl::Status)> done) const {
+Task<absl::Status> ShardLogs::AwaitFreshOnce(
+    const std::vector<LogPlace>& places, RequestContext context) const {
   std::set<GroupId> here;
   std::map<GroupId, v1::NodeCall> elsewhere;
   for (const LogPlace& place : places) {
@@ -160,15 +158,19 @@ void ShardLogs::AwaitFreshOnce(
     if (!is_first) *question->second.add_logs() = about.logs(0);
   }
   if (elsewhere.empty())
-    return AwaitBarriers(here, timeout, replicas_, std::move(done));
-  const auto answer = AfterAll(elsewhere.size() + 1, std::move(done));
-  AwaitBarriers(here, timeout, replicas_, answer);
-  for (const auto& [group, question] : elsewhere) {
-    remote_->Ask(question, timeout,
-                 [answer](const absl::StatusOr<v1::NodeReply>& told) {
-                   answer(told.status());
-                 });
-  }
+    co_return co_await PassBarriers(replicas_, std::move(here), context);
+  std::vector<Task<absl::Status>> waits;
+  waits.push_back(PassBarriers(replicas_, std::move(here), context));
+  for (auto& [group, question] : elsewhere)
+    waits.push_back(LearnState(std::move(question), context));
+  co_return co_await WhenAllOk(std::move(waits));
+}
+
+Task<absl::Status> ShardLogs::LearnState(v1::NodeCall question,
+                                         RequestContext context) const {
+  const absl::StatusOr<v1::NodeReply> answer =
+      co_await remote_->Ask(std::move(question), context);
+  co_return answer.status();
 }
 
 std::shared_ptr<void> ShardLogs::Follow(const LogPlace& place,

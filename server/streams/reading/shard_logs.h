@@ -11,11 +11,12 @@
 #include <memory>
 #include <vector>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "replication/replicas.h"
+#include "server/base/api/request_context.h"
+#include "server/base/api/task.h"
 #include "server/streams/reading/remote_logs.h"
 #include "storage/base/ids.h"
 #include "storage/shards/shard_log.h"
@@ -68,10 +69,10 @@ class ShardLogs {
   absl::StatusOr<Counter> FindTime(const LogPlace& place, int64_t time_ms,
                                    ShardState* state) const;
 
-  // Calls `done` once: when StateOf and what is read have all that was
-  // acknowledged before. On a thread that must not block.
-  void AwaitFresh(const std::vector<LogPlace>& places, absl::Duration timeout,
-                  absl::AnyInvocable<void(absl::Status)> done) const;
+  // Continues when StateOf and what is read have all that was acknowledged
+  // before, on a thread that must not block.
+  Task<absl::Status> AwaitFresh(std::vector<LogPlace> places,
+                                RequestContext context) const;
   // While the answer lives, what comes to the log reaches the tails.
   std::shared_ptr<void> Follow(const LogPlace& place, ShardIndex shard) const;
 
@@ -80,9 +81,10 @@ class ShardLogs {
   absl::StatusOr<bool> ReadRemote(const LogPlace& place, Counter from,
                                   size_t bytes_max, int64_t horizon_ms,
                                   ShardLog::Take take, ShardState* state) const;
-  void AwaitFreshOnce(const std::vector<LogPlace>& places,
-                      absl::Duration timeout,
-                      absl::AnyInvocable<void(absl::Status)> done) const;
+  Task<absl::Status> AwaitFreshOnce(const std::vector<LogPlace>& places,
+                                    RequestContext context) const;
+  Task<absl::Status> LearnState(v1::NodeCall question,
+                                RequestContext context) const;
 
   // Set at construction.
   const StateMachine* const state_;

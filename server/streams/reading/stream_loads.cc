@@ -56,12 +56,12 @@ void StreamLoads::Ask(size_t cell, GroupId group,
     }
   }
   if (measure.streams().empty()) return;
-  remote_->Ask(question, kAskTimeout,
-               [cell, now, elsewhere = elsewhere_](
-                   const absl::StatusOr<v1::NodeReply>& answer) {
-                 // Without one the streams are left as they are.
-                 if (answer.ok()) Take(cell, *answer, now, elsewhere.get());
-               });
+  Start(remote_->AskWithin(question, kAskTimeout),
+        [cell, now,
+         elsewhere = elsewhere_](const absl::StatusOr<v1::NodeReply>& answer) {
+          // Without one the streams are left as they are.
+          if (answer.ok()) Take(cell, *answer, now, elsewhere.get());
+        });
 }
 
 void StreamLoads::Take(size_t cell, const v1::NodeReply& answer, absl::Time now,

@@ -87,14 +87,13 @@ std::set<GroupId> GroupsByCell(const Cells& cells,
 
 }  // namespace
 
-void StreamUsageMeter::Measure(Streams streams, absl::Duration timeout,
-                               Measured done) const {
+Task<std::vector<StreamUsage>> StreamUsageMeter::Measure(
+    Streams streams, RequestContext context) const {
   const absl::Duration deadline =
-      parts_.clock->MonotonicNow() + std::min(timeout / 2, kUsageTimeMax);
-  parts_.pool->Schedule([this, streams = std::move(streams), deadline,
-                         done = std::move(done)]() mutable {
-    done(MeasureUntil(streams, deadline));
-  });
+      parts_.clock->MonotonicNow() +
+      std::min(context.TimeLeft() / 2, kUsageTimeMax);
+  co_await parts_.pool->Enter();
+  co_return MeasureUntil(streams, deadline);
 }
 
 std::vector<StreamUsage> StreamUsageMeter::MeasureUntil(
@@ -132,8 +131,9 @@ std::vector<StreamUsage> StreamUsageMeter::MeasureUntil(
     }
     call.set_group(group.value());
     usage.set_time_limit_ms(absl::ToInt64Milliseconds(time / 2));
-    AddUsageOfCell(parts_.remote->Ask(call, time).value_or(v1::NodeReply()),
-                   has_tier, &sums);
+    AddUsageOfCell(
+        parts_.remote->AskAndWait(call, time).value_or(v1::NodeReply()),
+        has_tier, &sums);
   }
   // The true size is anywhere between the bounds. A stream that is not known to
   // exceed its limit is not trimmed, so it must not appear to exceed it either.

@@ -11,9 +11,10 @@
 #include <optional>
 #include <vector>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/time/time.h"
 #include "replication/replicas.h"
+#include "server/base/api/request_context.h"
+#include "server/base/api/task.h"
 #include "server/base/api/work_pool.h"
 #include "server/base/limits/write_meter.h"
 #include "server/streams/reading/remote_logs.h"
@@ -46,13 +47,13 @@ struct StreamUsageParts {
 class StreamUsageMeter {
  public:
   using Streams = std::vector<std::shared_ptr<const Stream>>;
-  // One entry for each stream, in order.
-  using Measured = absl::AnyInvocable<void(std::vector<StreamUsage>)>;
 
   explicit StreamUsageMeter(const StreamUsageParts& parts) : parts_(parts) {}
 
-  // Uses only a part of `timeout`, so that the caller can still respond.
-  void Measure(Streams streams, absl::Duration timeout, Measured done) const;
+  // Returns one entry for each stream, in order. It uses only a part of the
+  // request's time, so that the caller can still respond.
+  Task<std::vector<StreamUsage>> Measure(Streams streams,
+                                         RequestContext context) const;
   // Blocks, until that monotonic time at most.
   std::vector<StreamUsage> MeasureUntil(const Streams& streams,
                                         absl::Duration deadline) const;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "server/base/api/replica_tasks.h"
+
 namespace trireme {
 namespace {
 
@@ -35,19 +37,21 @@ TrimHorizon TrimHorizons::Of(const Stream& stream) const {
 }
 
 void TrimHorizons::Confirm() const {
-  if (is_confirming_.exchange(true)) return;
-  replicas_->ReadBarrier(
-      {kMetaGroup, kConfirmationTimeout,
-       [this, began = clock_->ExpiryNow(),
-        elapsed = clock_->ElapsedNow()](const absl::Status& fresh) {
-         // The barrier has also brought a second clock, in case ours was ahead.
-         if (fresh.ok()) {
-           const auto time = ExpiryTime::Earlier(began, clock_->ExpiryNow());
-           absl::MutexLock lock(&mu_);
-           confirmed_ = {time, elapsed};
-         }
-         is_confirming_ = false;
-       }});
+  if (!is_confirming_.exchange(true)) Start(RunConfirmation());
+}
+
+Task<> TrimHorizons::RunConfirmation() const {
+  const ExpiryTime began = clock_->ExpiryNow();
+  const absl::Duration elapsed = clock_->ElapsedNow();
+  const absl::Status fresh = co_await PassBarrier(
+      replicas_, kMetaGroup, RequestContext(clock_, kConfirmationTimeout));
+  // The barrier has also brought a second clock, in case ours was ahead.
+  if (fresh.ok()) {
+    const auto time = ExpiryTime::Earlier(began, clock_->ExpiryNow());
+    absl::MutexLock lock(&mu_);
+    confirmed_ = {time, elapsed};
+  }
+  is_confirming_ = false;
 }
 
 }  // namespace trireme

@@ -14,6 +14,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "replication/replicas.h"
+#include "server/base/api/task.h"
 #include "storage/base/clock.h"
 #include "storage/catalog/catalog.h"
 
@@ -52,6 +53,7 @@ class TrimHorizons {
     ExpiryTime time;
     absl::Duration elapsed = -absl::InfiniteDuration();  // Clock::ElapsedNow.
   };
+  Task<> RunConfirmation() const;
   Confirmation confirmed() const;
   bool IsRecent(const Confirmation& confirmation) const;
 

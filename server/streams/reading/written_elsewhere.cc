@@ -20,7 +20,7 @@ WriteMeter::RatesByCell AskWhatIsWritten(const Catalog& catalog,
     question.set_group(group.value());
     question.set_written(true);
     const absl::StatusOr<v1::NodeReply> answer =
-        remote->Ask(question, kTimeout);
+        remote->AskAndWait(question, kTimeout);
     if (!answer.ok()) continue;
     WriteMeter::Rates& cell =
         rates[static_cast<uint32_t>(cells.CellOf(group)) + 1];

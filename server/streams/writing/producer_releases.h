@@ -5,12 +5,7 @@
 #ifndef TRIREME_SERVER_STREAMS_WRITING_PRODUCER_RELEASES_H_
 #define TRIREME_SERVER_STREAMS_WRITING_PRODUCER_RELEASES_H_
 
-#include <cstdint>
-#include <string>
-
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
-#include "absl/time/time.h"
 #include "replication/replicas.h"
 #include "server/base/api/api.h"
 #include "server/base/api/feature_gate.h"
@@ -21,29 +16,23 @@ namespace trireme {
 
 class ProducerReleases {
  public:
-  // All pointers must outlive it.
-  ProducerReleases(Router* router, Replicas* replicas, const FeatureGate* gate,
-                   Admission* admission)
-      : router_(router),
-        replicas_(replicas),
-        gate_(gate),
-        admission_(admission) {}
+  // All must outlive it.
+  struct Parts {
+    Router* router = nullptr;
+    Replicas* replicas = nullptr;
+    const FeatureGate* gate = nullptr;
+    Admission* admission = nullptr;
+  };
+
+  explicit ProducerReleases(const Parts& parts) : parts_(parts) {}
 
   // A shard that is opened meanwhile keeps the producer, as it keeps one that
   // was killed. Errors: kResourceInUse below format level 5.
-  void Release(const ReleaseProducerRequest& request, absl::Duration timeout,
-               absl::AnyInvocable<void(absl::Status)> done);
+  Task<absl::Status> Release(ReleaseProducerRequest request,
+                             RequestContext context);
 
  private:
-  void ProposeRelease(const Stream& stream, const std::string& producer_id,
-                      uint64_t epoch, absl::Duration timeout,
-                      absl::AnyInvocable<void(absl::Status)> done);
-
-  // Set at construction.
-  Router* const router_;
-  Replicas* const replicas_;
-  const FeatureGate* const gate_;
-  Admission* const admission_;
+  const Parts parts_;  // Set at construction.
 };
 
 }  // namespace trireme

@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include "server/base/api/replica_tasks.h"
 #include "storage/shards/shard_commands.h"
 #include "trireme/internal/command.pb.h"
 
@@ -72,9 +73,11 @@ void ProducerSweeper::Sweep(StateMachine& state, Replicas& replicas,
       });
     });
     if (sweeps.empty()) continue;
-    replicas.Propose(
-        ProposalOfCommand(group, SweepCommandOf(sweeps).SerializeAsString(),
-                          kSweepTimeout, [](const ProposalOutcome&) {}));
+    Start(Propose(&replicas,
+                  ProposalOfCommand(group,
+                                    SweepCommandOf(sweeps).SerializeAsString(),
+                                    kSweepTimeout, nullptr)),
+          [](const ProposalOutcome&) {});
   }
 }
 

@@ -1,19 +1,17 @@
-// PutOperations writes records: checks them, encodes them once into a batch a
-// shard, proposes each replication group's batches together, and makes the
-// sequence numbers from where they came to stand
-// (docs/internals/write-path.md).
+// PutOperations writes records: it checks them, encodes them into one batch for
+// each shard, proposes each replication group's batches together, and derives
+// the sequence numbers from their places (docs/internals/write-path.md).
 //
-// Owned by the Broker; thread-safe. A put lives in a PutCall held by the
-// callbacks it waits for; nothing survives a crash.
+// Owned by the Broker; thread-safe. Nothing survives a crash.
 #ifndef TRIREME_SERVER_STREAMS_WRITING_PUT_OPERATIONS_H_
 #define TRIREME_SERVER_STREAMS_WRITING_PUT_OPERATIONS_H_
 
 #include <atomic>
 #include <cstdint>
-#include <memory>
+#include <vector>
 
 #include "absl/status/status.h"
-#include "absl/time/time.h"
+#include "absl/status/statusor.h"
 #include "replication/replicas.h"
 #include "replication/workers.h"
 #include "server/base/api/api.h"
@@ -24,6 +22,7 @@
 #include "server/streams/admin/size_limits.h"
 #include "server/streams/reading/shard_extents.h"
 #include "server/streams/tables/data_key_operations.h"
+#include "server/streams/writing/pending_put.h"
 #include "server/streams/writing/reused_numbers.h"
 #include "storage/base/clock.h"
 
@@ -31,67 +30,73 @@ namespace trireme {
 
 class PutOperations {
  public:
-  // All pointers must outlive this. `packers` may be null.
-  PutOperations(Router* router, Replicas* replicas, const ShardLogs* logs,
-                FreshShards* fresh_shards, Admission* admission,
-                DataKeyOperations* keys, SizeLimits* size_limits,
-                ReusedNumbers* reused_numbers, TrafficMetrics* traffic,
-                Workers* packers, Timers* timers, Clock* clock)
-      : router_(router),
-        replicas_(replicas),
-        logs_(logs),
-        fresh_shards_(fresh_shards),
-        admission_(admission),
-        keys_(keys),
-        size_limits_(size_limits),
-        reused_numbers_(reused_numbers),
-        traffic_(traffic),
-        packers_(packers),
-        timers_(timers),
-        clock_(clock) {}
+  // All must outlive it.
+  struct Parts {
+    Router* router = nullptr;
+    Replicas* replicas = nullptr;
+    const ShardLogs* logs = nullptr;
+    FreshShards* fresh_shards = nullptr;
+    Admission* admission = nullptr;
+    DataKeyOperations* keys = nullptr;
+    SizeLimits* size_limits = nullptr;
+    ReusedNumbers* reused_numbers = nullptr;
+    TrafficMetrics* traffic = nullptr;
+    Workers* packers = nullptr;  // May be null.
+    Timers* timers = nullptr;
+    Clock* clock = nullptr;
+  };
 
-  void PutRecord(const PutRecordRequest& request, absl::Duration timeout,
-                 Done<PutResult> done);
-  // True when the records were proposed (or refused) before this returned:
-  // what is put next to the same shards is written after them.
-  bool PutRecords(const PutRecordsRequest& request, absl::Duration timeout,
-                  Done<PutRecordsResponse> done);
+  explicit PutOperations(const Parts& parts) : parts_(parts) {}
+
+  Task<absl::StatusOr<PutResult>> PutRecord(PutRecordRequest request,
+                                            RequestContext context);
+  Task<absl::StatusOr<PutRecordsResponse>> PutRecords(PutRecordsRequest request,
+                                                      RequestContext context);
 
  private:
-  struct Call;
-  using CallPtr = std::shared_ptr<Call>;
+  // What a put has beside its PutRecordsRequest.
+  struct PutOptions {
+    bool is_batch = false;       // It is a PutRecords.
+    absl::string_view ordering;  // SequenceNumberForOrdering. Empty: none.
+    uint64_t turn = 0;           // Its number in the request's sequence.
+  };
 
-  void CheckOrdering(CallPtr call);
-  bool Begin(CallPtr call);
-  bool BeginWith(CallPtr call, absl::StatusOr<StreamPtr> stream);
-  bool BeginChecked(CallPtr call, StreamPtr stream);
-  bool ProposeWithKey(CallPtr call);
-  bool ProposeInTurn(CallPtr call);
-  void Propose(CallPtr call);
-  void OnOutcome(const CallPtr& call, size_t plan, ProposalOutcome outcome);
-  absl::Status RateRefusal(const Call& call, const Shard& shard,
-                           const absl::Status& why) const;
-  void OnAllOutcomes(CallPtr call);
-  void Reroute(CallPtr call);
-  void RerouteNow(CallPtr call);
-  absl::Duration TimeLeft(const Call& call) const;
+  Task<absl::StatusOr<PutRecordsResponse>> Put(const PutRecordsRequest& request,
+                                               const PutOptions& options,
+                                               RequestContext context);
 
+  // These are its steps, in order.
+  absl::StatusOr<Ticket> Admit(const StreamRef& ref,
+                               const PutRecordsRequest& request) const;
+  Task<absl::StatusOr<StreamPtr>> FindWritable(const StreamRef& ref,
+                                               const PutRecordsRequest& request,
+                                               const PutOptions& options,
+                                               RequestContext context) const;
+  Task<absl::Status> CheckSizeLimit(const StreamPtr& stream) const;
+  // Returns the stream, or a newer version of it.
+  Task<absl::StatusOr<StreamPtr>> CheckOrdering(StreamPtr stream,
+                                                const PutEntry& record,
+                                                absl::string_view ordering,
+                                                RequestContext context) const;
+  // Its key is null if the stream is not encrypted.
+  Task<absl::StatusOr<Encryption>> GetKey(const Stream& stream,
+                                          RequestContext context) const;
+  absl::StatusOr<std::vector<GroupPut>> Route(PendingPut& put,
+                                              const Stream& stream);
+  void Encode(const PutRecordsRequest& request, const Stream& stream,
+              const Encryption& encryption,
+              const std::vector<GroupPut>& groups) const;
+  Task<> ProposeToGroup(PendingPut& put, const Stream& stream, GroupPut& group,
+                        bool is_independent, RequestContext context) const;
+  // Returns the stream with its new shards. Otherwise it fails the unplaced
+  // records, and returns null. `attempt` counts from 0.
+  Task<StreamPtr> FindNewShards(PendingPut& put, const Stream& stream,
+                                const StreamAddress& address, int attempt,
+                                RequestContext context) const;
+
+  const Parts parts_;  // Set at construction.
   // Which shard the next put to an AUTO stream begins with.
   std::atomic<uint32_t> auto_turn_{0};
-
-  // Set at construction.
-  Router* const router_;
-  Replicas* const replicas_;
-  const ShardLogs* const logs_;
-  FreshShards* const fresh_shards_;
-  Admission* const admission_;
-  DataKeyOperations* const keys_;
-  SizeLimits* const size_limits_;
-  ReusedNumbers* const reused_numbers_;
-  TrafficMetrics* const traffic_;
-  Workers* const packers_;
-  Timers* const timers_;
-  Clock* const clock_;
 };
 
 }  // namespace trireme

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "server/base/api/when_all.h"
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
@@ -28,56 +29,50 @@ absl::Status NotCompared(const absl::Status& why) {
 
 }  // namespace
 
-// The shards of one put are compared concurrently, each with its own results.
-struct ReusedNumbers::Comparison {
-  Put put;
-  std::atomic<size_t> shards_left = 0;
-  std::atomic<uint64_t>* failures = nullptr;
-
-  void End(const Duplicates& duplicates, const absl::Status& status) {
-    if (!status.ok() && put.producer.keeps_first_copy &&
-        std::has_single_bit(++*failures)) {
-      LogWarning(absl::StrCat("cannot check whether producer '",
-                              put.producer.id, "' reuses numbers in stream '",
-                              put.stream->name, "': ", status.message()));
-    }
-    for (const size_t place : duplicates) {
-      PutResult& result = put.results[place];
-      if (!status.ok() && !put.producer.keeps_first_copy)
-        result.status.Update(NotCompared(status));
-    }
-    if (--shards_left == 0) put.done();
-  }
-};
-
-void ReusedNumbers::Check(Put put, absl::Duration timeout) {
+Task<> ReusedNumbers::Check(const Put& put, RequestContext context) {
   std::map<ShardIndex, Duplicates> by_shard;
   for (size_t i = 0; i < put.results.size(); ++i) {
     const PutResult& result = put.results[i];
     if (result.status.ok() && result.duplicate)
       by_shard[result.sequence_number.shard].push_back(i);
   }
-  if (by_shard.empty()) return put.done();
-  if (put.producer.keeps_first_copy)
-    timeout = std::min(timeout, kReportWaitMax);
-  const auto all =
-      std::make_shared<Comparison>(std::move(put), by_shard.size(), &failures_);
-  const auto counter_at = [&all](size_t place) {
-    return all->put.results[place].sequence_number.counter;
-  };
+  if (by_shard.empty()) co_return;
+  if (put.producer.keeps_first_copy) context = context.Within(kReportWaitMax);
+  // The shards are compared concurrently, each with its own results.
+  std::vector<Task<>> shards;
   for (auto& [shard, duplicates] : by_shard) {
-    std::ranges::sort(duplicates, {}, counter_at);
-    fresh_shards_->Find(
-        all->put.stream, shard, counter_at(duplicates.front()), timeout,
-        [this, all, duplicates](const absl::StatusOr<StreamPtr>& fresh) {
-          if (!fresh.ok()) return all->End(duplicates, fresh.status());
-          WorkPool::Job job = [this, all, duplicates, stream = *fresh] {
-            all->End(duplicates, Compare(all->put, *stream, duplicates));
-          };
-          if (!pool_->TrySchedule(job))
-            all->End(duplicates, absl::UnavailableError("the node is busy"));
-        });
+    std::ranges::sort(duplicates, {}, [&](size_t place) {
+      return put.results[place].sequence_number.counter;
+    });
+    shards.push_back(CheckShard(put, duplicates, context));
   }
+  co_await WhenAll(std::move(shards));
+}
+
+Task<> ReusedNumbers::CheckShard(const Put& put, const Duplicates& duplicates,
+                                 RequestContext context) {
+  const absl::Status status = co_await CompareFresh(put, duplicates, context);
+  if (status.ok()) co_return;
+  if (!put.producer.keeps_first_copy) {
+    for (const size_t place : duplicates)
+      put.results[place].status.Update(NotCompared(status));
+  } else if (std::has_single_bit(++failures_)) {
+    LogWarning(absl::StrCat("cannot check whether producer '", put.producer.id,
+                            "' reuses numbers in stream '", put.stream->name,
+                            "': ", status.message()));
+  }
+}
+
+Task<absl::Status> ReusedNumbers::CompareFresh(const Put& put,
+                                               const Duplicates& duplicates,
+                                               RequestContext context) {
+  const SequenceNumber& first = put.results[duplicates.front()].sequence_number;
+  CO_ASSIGN_OR_RETURN(const StreamPtr stream,
+                      co_await parts_.fresh_shards->Find(
+                          put.stream, first.shard, first.counter, context));
+  const bool has_entered = co_await parts_.pool->TryEnter();
+  if (!has_entered) co_return absl::UnavailableError("the node is busy");
+  co_return Compare(put, *stream, duplicates);
 }
 
 absl::Status ReusedNumbers::Compare(const Put& put, const Stream& stream,
@@ -89,9 +84,10 @@ absl::Status ReusedNumbers::Compare(const Put& put, const Stream& stream,
   size_t next = 0;
   while (shard != nullptr && next < duplicates.size()) {
     const auto left = static_cast<uint32_t>(duplicates.size() - next);
-    ASSIGN_OR_RETURN(const ShardRead read,
-                     reader_->Read(stream, *shard, number_at(next).counter,
-                                   {left, kComparedBytesMax}));
+    ASSIGN_OR_RETURN(
+        const ShardRead read,
+        parts_.reader->Read(stream, *shard, number_at(next).counter,
+                            {left, kComparedBytesMax}));
     if (read.outcome == ReadOutcome::kNotHereYet)
       return NotHereYet(stream, *shard);
     if (read.run.record_count == 0) break;
@@ -125,7 +121,8 @@ void ReusedNumbers::ReportExpired(const Put& put, size_t place) {
   if (put.results[place].is_of_same_epoch) return;
   // Below this level, shards do not record which epoch wrote a number.
   if (put.producer.epoch <= 1 &&
-      reader_->logs().catalog().format_level() < kProducerArchiveFormatLevel)
+      parts_.reader->logs().catalog().format_level() <
+          kProducerArchiveFormatLevel)
     return;
   Report(put, place, "an expired or trimmed record, which may be different");
 }
@@ -134,8 +131,8 @@ void ReusedNumbers::Report(const Put& put, size_t place,
                            absl::string_view stored) {
   PutResult& result = put.results[place];
   result.content_differs = true;
-  traffic_->AddPut({put.stream->id, result.sequence_number.shard},
-                   {.reused_numbers = 1});
+  parts_.traffic->AddPut({put.stream->id, result.sequence_number.shard},
+                         {.reused_numbers = 1});
   const auto message = [&] {
     return absl::StrCat(
         "record number ", put.records[place].number, " of producer '",

@@ -9,14 +9,11 @@
 
 #include <atomic>
 #include <cstdint>
-#include <memory>
 #include <span>
 #include <vector>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "absl/time/time.h"
 #include "server/base/api/api.h"
 #include "server/base/api/work_pool.h"
 #include "server/base/metrics/traffic_metrics.h"
@@ -27,45 +24,44 @@ namespace trireme {
 
 class ReusedNumbers {
  public:
-  // The views must stay valid until `done` is called.
   struct Put {
     StreamPtr stream;
     PutProducer producer;
     std::span<const PutEntry> records;
     std::span<PutResult> results;
-    absl::AnyInvocable<void()> done;
   };
 
-  // All pointers must outlive it. Jobs of `pool` may wait for another cell.
-  ReusedNumbers(FreshShards* fresh_shards, const ShardReader* reader,
-                TrafficMetrics* traffic, WorkPool* pool)
-      : fresh_shards_(fresh_shards),
-        reader_(reader),
-        traffic_(traffic),
-        pool_(pool) {}
+  // All must outlive it.
+  struct Parts {
+    FreshShards* fresh_shards = nullptr;
+    const ShardReader* reader = nullptr;
+    TrafficMetrics* traffic = nullptr;
+    WorkPool* pool = nullptr;  // Its jobs may wait for another cell.
+  };
+
+  explicit ReusedNumbers(const Parts& parts) : parts_(parts) {}
 
   // Rejects the results that differ, or marks them if the producer keeps first
   // copies. A record that has expired cannot be compared. Its duplicate is a
   // retry if the same epoch wrote it, and otherwise counts as different. One
   // that cannot be read now has an unknown outcome, unless the producer keeps
   // first copies.
-  void Check(Put put, absl::Duration timeout);
+  Task<> Check(const Put& put, RequestContext context);
 
  private:
-  struct Comparison;
   // Places in a put, by the counters of their records in one shard.
   using Duplicates = std::vector<size_t>;
 
+  Task<absl::Status> CompareFresh(const Put& put, const Duplicates& duplicates,
+                                  RequestContext context);
+  Task<> CheckShard(const Put& put, const Duplicates& duplicates,
+                    RequestContext context);
   absl::Status Compare(const Put& put, const Stream& stream,
                        const Duplicates& duplicates);
   void Report(const Put& put, size_t place, absl::string_view stored);
   void ReportExpired(const Put& put, size_t place);
 
-  // Set at construction.
-  FreshShards* const fresh_shards_;
-  const ShardReader* const reader_;
-  TrafficMetrics* const traffic_;
-  WorkPool* const pool_;
+  const Parts parts_;  // Set at construction.
 
   std::atomic<uint64_t> count_ = 0;
   std::atomic<uint64_t> failures_ = 0;
