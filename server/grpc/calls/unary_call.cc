@@ -46,7 +46,8 @@ Task<> UntypedUnaryCall::Serve(const ServedBroker& served,
                                &access.caller());
 
   absl::Status status;
-  if (const std::optional<SchemaTarget> schema = call->TargetSchema()) {
+  const std::optional<SchemaTarget> schema = call->TargetSchema();
+  if (schema.has_value()) {
     status = co_await CheckSchemaAccess(broker, operation, *schema, context);
   } else {
     const auto target = [&](ActsOn acts_on) { return call->Target(acts_on); };
