@@ -9,15 +9,12 @@
 namespace trireme::dynamodb {
 namespace {
 
-// KCL's own is 60 s, those of the SDKs mostly more than this.
-constexpr absl::Duration kCallTimeout = absl::Seconds(10);
-
 // Exactly one of the functions is there.
 struct Call {
   absl::string_view operation;
   Replied (*read)(const TableReader&, const Json&) = nullptr;
-  void (*write)(TableOperations*, const Json&, absl::Duration,
-                AnswerDone) = nullptr;
+  Task<absl::StatusOr<Answer>> (*write)(TableOperations*, const Json&,
+                                        RequestContext) = nullptr;
 };
 constexpr Call kCalls[] = {
     {"BatchGetItem", BatchGetItem},
@@ -57,25 +54,27 @@ bool DynamoDb::Has(absl::string_view operation) {
   return FindCall(operation) != nullptr;
 }
 
-void DynamoDb::Serve(absl::string_view operation, Json request, Done done) {
+Task<Answer> DynamoDb::Serve(absl::string_view operation, Json request,
+                             RequestContext context) const {
   const Call* const call = FindCall(operation);
   if (call == nullptr) {
-    return done(ErrorAnswer(
+    co_return ErrorAnswer(
         Exception("UnknownOperationException",
                   absl::StrCat("unsupported DynamoDB operation '", operation,
                                "': Trireme serves only the subset of DynamoDB "
-                               "that the Kinesis Client Library needs"))));
+                               "that the Kinesis Client Library needs")));
   }
   if (call->write != nullptr) {
-    return call->write(tables_, request, kCallTimeout, std::move(done));
+    absl::StatusOr<Answer> answer =
+        co_await call->write(tables_, request, context);
+    if (!answer.ok()) co_return ErrorAnswer(answer.status());
+    co_return *std::move(answer);
   }
-  tables_->Refresh(
-      kCallTimeout, [tables = tables_, call, request = std::move(request),
-                     done = std::move(done)](absl::Status status) mutable {
-        if (!status.ok()) return done(ErrorAnswer(status));
-        const Replied reply = call->read(TableReader(tables), request);
-        done(reply.ok() ? OkAnswer(*reply) : ErrorAnswer(reply.status()));
-      });
+  const absl::Status fresh = co_await tables_->Refresh(context);
+  if (!fresh.ok()) co_return ErrorAnswer(fresh);
+  const Replied reply = call->read(TableReader(tables_), request);
+  if (!reply.ok()) co_return ErrorAnswer(reply.status());
+  co_return OkAnswer(*reply);
 }
 
 }  // namespace trireme::dynamodb

@@ -1,5 +1,6 @@
 #include "server/aws/dynamodb/dynamodb_api.h"
 
+#include <optional>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -7,6 +8,7 @@
 #include "server/access/authorizer.h"
 #include "server/aws/dynamodb/dynamodb.h"
 #include "server/aws/dynamodb/table_access.h"
+#include "server/aws/protocol/connection_thread.h"
 #include "server/aws/protocol/crc32.h"
 #include "server/base/api/router.h"
 #include "storage/base/status_macros.h"
@@ -15,6 +17,8 @@ namespace trireme {
 namespace {
 
 constexpr absl::Duration kCatchUpTimeout = absl::Seconds(5);
+// KCL's own is 60 s, those of the SDKs mostly more than this.
+constexpr absl::Duration kDynamoDbCallTimeout = absl::Seconds(10);
 
 // Whether who calls may do all that the request asks for.
 absl::Status CheckAccess(Broker& broker, AwsCall& call,
@@ -43,56 +47,56 @@ bool NamesUnknownTable(Broker& broker, AwsCall& call,
                         });
 }
 
-void Serve(Broker* broker, std::shared_ptr<AwsCall> call) {
-  AwsCall& served = *call;
-  dynamodb::DynamoDb(&broker->tables())
-      .Serve(
-          served.operation(), std::move(served.message()),
-          [call = std::move(call)](dynamodb::Answer answer) {
-            // SDKs compare it with what they received.
-            call->AddHeader({"x-amz-crc32", absl::StrCat(Crc32(answer.body))});
-            if (answer.status == 200) {
-              return call->Respond(absl::Cord(std::move(answer.body)));
-            }
-            // Its body names the error.
-            call->Fail({answer.status}, std::move(answer.body));
-          });
-}
-
-void ServeIfAllowed(Broker* broker, std::shared_ptr<AwsCall> call,
-                    const ApiOperation& operation) {
-  const absl::Status allowed = CheckAccess(*broker, *call, operation);
-  if (!allowed.ok()) return call->Fail(ToAwsError(allowed));
-  Serve(broker, std::move(call));
+// If the call is allowed, it continues on the connection's thread.
+Task<absl::Status> AuthorizeTableCall(Broker& broker, AwsCall& call,
+                                      RequestContext context) {
+  const ApiOperation& operation =
+      DeclaredOperation("dynamodb:" + call.operation());
+  bool has_waited = false;
+  const auto local = [&]() -> std::optional<absl::Status> {
+    if (NamesUnknownTable(broker, call, operation)) return std::nullopt;
+    return CheckAccess(broker, call, operation);
+  };
+  const auto fresh = [&] {
+    has_waited = true;
+    return CheckAccess(broker, call, operation);
+  };
+  CO_RETURN_IF_ERROR(co_await broker.router().LocalOrFresh(
+      local, fresh, context.Within(kCatchUpTimeout)));
+  if (has_waited) co_await EnterConnectionThread(call.exchange());
+  co_return absl::OkStatus();
 }
 
 }  // namespace
 
-void DynamoDbApi::Run(std::shared_ptr<AwsCall> call) {
+Task<> DynamoDbApi::Run(std::shared_ptr<AwsCall> call) {
   // Clients choose the name, so an unknown one must not become a metric's
   // label.
   const bool is_served = dynamodb::DynamoDb::Has(call->operation());
   call->Measure(served_->calls().Of(is_served ? call->operation() : "Unknown"));
   if (call->format() != MessageFormat::kJson) {
-    return call->Fail({400, "SerializationException",
-                       "DynamoDB requests must be JSON; use Content-Type "
-                       "application/x-amz-json-1.0"});
+    co_return call->Fail({400, "SerializationException",
+                          "DynamoDB requests must be JSON; use Content-Type "
+                          "application/x-amz-json-1.0"});
   }
   const absl::StatusOr<Broker*> broker = served_->Get();
-  if (!broker.ok()) return call->Fail(ToAwsError(broker.status()));
-  if (!is_served) return Serve(*broker, std::move(call));
-  const ApiOperation& operation =
-      DeclaredOperation("dynamodb:" + call->operation());
-  if (!NamesUnknownTable(**broker, *call, operation))
-    return ServeIfAllowed(*broker, std::move(call), operation);
-  (*broker)->router().Refresh(
-      kCatchUpTimeout,
-      [call, broker = *broker, &operation](const absl::Status& fresh) {
-        if (!fresh.ok()) return call->Fail(ToAwsError(fresh));
-        call->exchange().Post([call, broker, &operation] {
-          ServeIfAllowed(broker, call, operation);
-        });
-      });
+  if (!broker.ok()) co_return call->Fail(ToAwsError(broker.status()));
+  const RequestContext context((*broker)->clock(), kDynamoDbCallTimeout,
+                               &call->caller());
+  if (is_served) {
+    const absl::Status allowed =
+        co_await AuthorizeTableCall(**broker, *call, context);
+    if (!allowed.ok()) co_return call->Fail(ToAwsError(allowed));
+  }
+  const dynamodb::DynamoDb service(&(*broker)->tables());
+  dynamodb::Answer answer = co_await service.Serve(
+      call->operation(), std::move(call->message()), context);
+  // SDKs compare it with what they received.
+  call->AddHeader({"x-amz-crc32", absl::StrCat(Crc32(answer.body))});
+  if (answer.status == 200)
+    co_return call->Respond(absl::Cord(std::move(answer.body)));
+  // Its body names the error.
+  call->Fail({answer.status}, std::move(answer.body));
 }
 
 }  // namespace trireme

@@ -22,7 +22,7 @@ class DynamoDbApi : public AwsApi {
   // Says itself what it does not have, in DynamoDB's words.
   bool Has(absl::string_view) const override { return true; }
   std::string WhyNot(absl::string_view) const override { return ""; }
-  void Run(std::shared_ptr<AwsCall> call) override;
+  Task<> Run(std::shared_ptr<AwsCall> call) override;
 
  private:
   const ServedBroker* const served_;

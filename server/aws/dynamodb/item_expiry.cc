@@ -31,6 +31,16 @@ bool HasExpired(const StoredItem& stored, const std::string& attribute,
   return expires < now && expires >= now - kExpiryAgeMax;
 }
 
+Task<> DeleteExpiredBatch(TableOperations* tables, std::string table_name,
+                          std::vector<TableWrite> batch) {
+  const RequestContext context(tables->clock(), kExpiryTimeout);
+  const absl::StatusOr<std::vector<WriteConflict>> written =
+      co_await tables->Write(std::move(batch), context);
+  if (written.ok()) co_return;
+  LogWarning(absl::StrCat("cannot delete the expired items of table '",
+                          table_name, "' yet: ", written.status().message()));
+}
+
 }  // namespace
 
 std::vector<TablePtr> TablesWithTimeToLive(TableOperations* tables) {
@@ -64,16 +74,8 @@ void DeleteExpiredItems(TableOperations* tables, const Table& table,
     has_more = page.has_more;
     if (has_more) range.from = page.items.back().key + '\0';
   }
-  for (const std::vector<TableWrite>& batch : batches) {
-    tables->Write(
-        batch, kExpiryTimeout,
-        [name = table.name()](
-            const absl::StatusOr<std::vector<WriteConflict>>& written) {
-          if (written.ok()) return;
-          LogWarning(absl::StrCat("cannot delete the expired items of table '",
-                                  name, "' yet: ", written.status().message()));
-        });
-  }
+  for (std::vector<TableWrite>& batch : batches)
+    Start(DeleteExpiredBatch(tables, table.name(), std::move(batch)));
 }
 
 }  // namespace trireme::dynamodb

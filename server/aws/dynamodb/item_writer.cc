@@ -28,48 +28,43 @@ TableWrite WriteOf(const PlannedWrite& planned, const Table& table,
 
 }  // namespace
 
-void ItemWriter::Start(TableOperations* tables,
-                       std::vector<PlannedWrite> writes, absl::Duration timeout,
-                       Done done, std::optional<RequestToken> token) {
-  const std::shared_ptr<ItemWriter> writer(new ItemWriter(
-      tables, std::move(writes), timeout, std::move(done), std::move(token)));
-  if (writer->token_.has_value()) return writer->Prepare();
-  writer->Look();
+Task<absl::StatusOr<ItemWriter::Outcomes>> ItemWriter::Run(
+    RequestContext context) {
+  if (token_.has_value())
+    CO_RETURN_IF_ERROR(co_await RequestToken::MakeTable(tables_, context));
+  absl::StatusOr<Outcomes> outcomes = co_await Attempt(context);
+  if (!needs_refresh_) co_return std::move(outcomes);
+  CO_RETURN_IF_ERROR(co_await tables_->Refresh(context));
+  co_return co_await Attempt(context);
 }
 
-ItemWriter::ItemWriter(TableOperations* tables,
-                       std::vector<PlannedWrite> writes, absl::Duration timeout,
-                       Done done, std::optional<RequestToken> token)
-    : tables_(tables),
-      reader_(tables),
-      writes_(std::move(writes)),
-      deadline_(tables->clock()->MonotonicNow() + timeout),
-      token_(std::move(token)),
-      done_(std::move(done)) {}
-
-absl::Duration ItemWriter::left() const {
-  return deadline_ - tables_->clock()->MonotonicNow();
-}
-
-void ItemWriter::Prepare() {
-  RequestToken::MakeTable(tables_, left(),
-                          [self = shared_from_this()](absl::Status status) {
-                            if (!status.ok())
-                              return self->done_(std::move(status));
-                            self->Look();
-                          });
-}
-
-void ItemWriter::Look() {
+Task<absl::StatusOr<ItemWriter::Outcomes>> ItemWriter::Attempt(
+    RequestContext context) {
   if (token_.has_value()) {
-    const absl::StatusOr<bool> happened = token_->HasHappened(*tables_);
-    if (!happened.ok()) return done_(happened.status());
-    if (*happened) return EndAsRepetition();
+    CO_ASSIGN_OR_RETURN(const bool has_happened, token_->HasHappened(*tables_));
+    if (has_happened) co_return OfRepetition();
   }
   absl::Status found = FindItems();
   if (found.ok()) found = ReadAll();
-  if (!found.ok()) return LookAgain(std::move(found));
-  Try();
+  if (!found.ok()) co_return Reject(std::move(found));
+  while (true) {
+    Outcomes outcomes;
+    if (!EvaluateAll(&outcomes)) co_return Reject(std::move(outcomes));
+    if (++tries_ > kTriesMax || context.TimeLeft() <= absl::ZeroDuration()) {
+      co_return MakeError(
+          ErrorReason::kOverloaded,
+          "too many concurrent writes to the same item; retry later");
+    }
+    CO_ASSIGN_OR_RETURN(std::vector<TableWrite> writes, WritesOf(outcomes));
+    const absl::StatusOr<std::vector<WriteConflict>> conflicts =
+        co_await tables_->Write(std::move(writes), context);
+    if (ReasonOf(conflicts.status()) == ErrorReason::kResourceNotFound)
+      co_return Reject(ResourceNotFound());
+    CO_RETURN_IF_ERROR(conflicts.status());
+    if (conflicts->empty()) co_return std::move(outcomes);
+    CO_ASSIGN_OR_RETURN(const bool has_happened, TakeConflicts(*conflicts));
+    if (has_happened) co_return OfRepetition();
+  }
 }
 
 absl::Status ItemWriter::FindItems() {
@@ -102,17 +97,6 @@ absl::Status ItemWriter::ReadAll() {
   return absl::OkStatus();
 }
 
-void ItemWriter::Try() {
-  Outcomes outcomes;
-  if (!EvaluateAll(&outcomes)) return LookAgain(std::move(outcomes));
-  if (++tries_ > kTriesMax || left() <= absl::ZeroDuration()) {
-    return done_(
-        MakeError(ErrorReason::kOverloaded,
-                  "too many concurrent writes to the same item; retry later"));
-  }
-  Commit(std::move(outcomes));
-}
-
 bool ItemWriter::EvaluateAll(Outcomes* outcomes) {
   bool all = true;
   for (size_t i = 0; i < writes_.size(); ++i) {
@@ -130,58 +114,40 @@ bool ItemWriter::EvaluateAll(Outcomes* outcomes) {
   return all;
 }
 
-void ItemWriter::LookAgain(absl::StatusOr<Outcomes> why) {
-  if (is_fresh_) return done_(std::move(why));
-  is_fresh_ = true;
-  tables_->Refresh(left(), [self = shared_from_this()](absl::Status status) {
-    if (!status.ok()) return self->done_(std::move(status));
-    self->Look();
-  });
-}
-
-void ItemWriter::Commit(Outcomes outcomes) {
+absl::StatusOr<std::vector<TableWrite>> ItemWriter::WritesOf(
+    const Outcomes& outcomes) const {
   std::vector<TableWrite> writes;
   for (size_t i = 0; i < writes_.size(); ++i) {
     writes.push_back(WriteOf(writes_[i], *seen_[i].table, seen_[i].key,
                              seen_[i].version, outcomes[i].after));
   }
-  if (token_.has_value()) {
-    absl::Status added = token_->AddTo(*tables_, &writes);
-    if (!added.ok()) return done_(std::move(added));
-  }
-  tables_->Write(
-      writes, left(),
-      [self = shared_from_this(), outcomes = std::move(outcomes)](
-          absl::StatusOr<std::vector<WriteConflict>> conflicts) mutable {
-        self->OnCommitted(std::move(outcomes), std::move(conflicts));
-      });
+  if (token_.has_value()) RETURN_IF_ERROR(token_->AddTo(*tables_, &writes));
+  return writes;
 }
 
-void ItemWriter::OnCommitted(
-    Outcomes outcomes, absl::StatusOr<std::vector<WriteConflict>> conflicts) {
-  if (ReasonOf(conflicts.status()) == ErrorReason::kResourceNotFound) {
-    return LookAgain(ResourceNotFound());
-  }
-  if (!conflicts.ok()) return done_(conflicts.status());
-  if (conflicts->empty()) return done_(std::move(outcomes));
+absl::StatusOr<bool> ItemWriter::TakeConflicts(
+    const std::vector<WriteConflict>& conflicts) {
   // All items are as they are told here, or as they were seen, at the one
   // moment at which the command was applied.
   is_fresh_ = true;
-  for (const WriteConflict& conflict : *conflicts) {
+  for (const WriteConflict& conflict : conflicts) {
     if (conflict.write >= writes_.size()) {
-      absl::Status matches = token_->Matches(conflict.item);
-      if (!matches.ok()) return done_(std::move(matches));
-      return EndAsRepetition();
+      RETURN_IF_ERROR(token_->Matches(conflict.item));
+      return true;
     }
     Seen& seen = seen_[conflict.write];
     seen.version = conflict.version;
     seen.item.reset();
     if (conflict.version == 0) continue;
-    absl::StatusOr<Item> item = DecodeItem(conflict.item);
-    if (!item.ok()) return done_(item.status());
-    seen.item = *std::move(item);
+    ASSIGN_OR_RETURN(seen.item, DecodeItem(conflict.item));
   }
-  Try();
+  return false;
+}
+
+absl::StatusOr<ItemWriter::Outcomes> ItemWriter::Reject(
+    absl::StatusOr<Outcomes> why) {
+  needs_refresh_ = !is_fresh_;
+  return why;
 }
 
 }  // namespace trireme::dynamodb

@@ -7,23 +7,22 @@
 //
 // With a token the writes happen once, however often they are asked for: a
 // repetition is answered as if all of them had just been carried out.
-//
-// Lives by itself until its callback was called.
 #ifndef TRIREME_SERVER_AWS_DYNAMODB_ITEM_WRITER_H_
 #define TRIREME_SERVER_AWS_DYNAMODB_ITEM_WRITER_H_
 
-#include <memory>
 #include <optional>
+#include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
 #include "server/aws/dynamodb/planned_write.h"
 #include "server/aws/dynamodb/request_token.h"
 #include "server/aws/dynamodb/table_reader.h"
+#include "server/base/api/request_context.h"
+#include "server/base/api/task.h"
 
 namespace trireme::dynamodb {
 
@@ -35,15 +34,21 @@ struct WriteOutcome {
   std::optional<Item> after;
 };
 
-class ItemWriter : public std::enable_shared_from_this<ItemWriter> {
+class ItemWriter {
  public:
   using Outcomes = std::vector<WriteOutcome>;
-  // One each, in order; an error of the call as a whole otherwise.
-  using Done = absl::AnyInvocable<void(absl::StatusOr<Outcomes>)>;
 
-  static void Start(TableOperations* tables, std::vector<PlannedWrite> writes,
-                    absl::Duration timeout, Done done,
-                    std::optional<RequestToken> token = std::nullopt);
+  // `tables` and `writes` must outlive the writer.
+  ItemWriter(TableOperations* tables, std::span<const PlannedWrite> writes,
+             std::optional<RequestToken> token = std::nullopt)
+      : tables_(tables),
+        reader_(tables),
+        writes_(writes),
+        token_(std::move(token)) {}
+
+  // One outcome for each write, in order, or an error of the call as a whole.
+  // It may be called once.
+  Task<absl::StatusOr<Outcomes>> Run(RequestContext context);
 
  private:
   // An item as it was last heard of.
@@ -54,40 +59,33 @@ class ItemWriter : public std::enable_shared_from_this<ItemWriter> {
     std::optional<Item> item;
   };
 
-  ItemWriter(TableOperations* tables, std::vector<PlannedWrite> writes,
-             absl::Duration timeout, Done done,
-             std::optional<RequestToken> token);
-
-  // What has to be there before a token can be remembered.
-  void Prepare();
-  // Looks at what this node knows, then tries.
-  void Look();
-  absl::Status ReadAll();
+  // Starts from what this node knows, and repeats after each lost race.
+  Task<absl::StatusOr<Outcomes>> Attempt(RequestContext context);
   absl::Status FindItems();
-  // Evaluates and commits, or refuses.
-  void Try();
+  absl::Status ReadAll();
   // False when one of the writes is refused.
   bool EvaluateAll(Outcomes* outcomes);
-  void Commit(Outcomes outcomes);
-  void OnCommitted(Outcomes outcomes,
-                   absl::StatusOr<std::vector<WriteConflict>> conflicts);
-  // The same again on what is fresh; refused with `why` if it was that already.
-  void LookAgain(absl::StatusOr<Outcomes> why);
+  absl::StatusOr<std::vector<TableWrite>> WritesOf(
+      const Outcomes& outcomes) const;
+  // Takes the items as the conflicts report them. True if one is the token's,
+  // which means that the transaction has already happened.
+  absl::StatusOr<bool> TakeConflicts(
+      const std::vector<WriteConflict>& conflicts);
+  // Returns `why`, and notes whether stale items may be its cause.
+  absl::StatusOr<Outcomes> Reject(absl::StatusOr<Outcomes> why);
   // The token was remembered: all had been written already.
-  void EndAsRepetition() { done_(Outcomes(writes_.size())); }
-  absl::Duration left() const;
+  Outcomes OfRepetition() const { return Outcomes(writes_.size()); }
 
   // Set at construction.
   TableOperations* const tables_;
   const TableReader reader_;
-  const std::vector<PlannedWrite> writes_;
-  const absl::Duration deadline_;  // Of the monotonic clock.
+  const std::span<const PlannedWrite> writes_;
   const std::optional<RequestToken> token_;
 
-  // One call after another; never two at a time.
-  Done done_;
+  // Owned by Run.
   std::vector<Seen> seen_;
   bool is_fresh_ = false;  // What was seen was so during this call.
+  bool needs_refresh_ = false;
   int tries_ = 0;
 };
 

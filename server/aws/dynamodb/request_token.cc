@@ -51,21 +51,15 @@ absl::StatusOr<std::optional<RequestToken>> RequestToken::Parse(
   return RequestToken(std::move(token), DigestOf(request), period);
 }
 
-void RequestToken::MakeTable(TableOperations* tables, absl::Duration timeout,
-                             TableOperations::StatusDone done) {
-  if (tables->Find(kRequestTokensTable).has_value()) {
-    return done(absl::OkStatus());
-  }
-  tables->Create(kRequestTokensTable, "", timeout,
-                 [tables, timeout, done = std::move(done)](
-                     const absl::StatusOr<FoundTable>& made) mutable {
-                   // Made here or by another node: this one may have to hear of
-                   // it.
-                   if (!made.ok() &&
-                       ReasonOf(made.status()) != ErrorReason::kResourceInUse)
-                     return done(made.status());
-                   tables->Refresh(timeout, std::move(done));
-                 });
+Task<absl::Status> RequestToken::MakeTable(TableOperations* tables,
+                                           RequestContext context) {
+  if (tables->Find(kRequestTokensTable).has_value()) co_return absl::OkStatus();
+  const absl::StatusOr<FoundTable> made =
+      co_await tables->Create(kRequestTokensTable, "", context);
+  if (!made.ok() && ReasonOf(made.status()) != ErrorReason::kResourceInUse)
+    co_return made.status();
+  // Made here or by another node: this one may have to hear of it.
+  co_return co_await tables->Refresh(context);
 }
 
 std::string RequestToken::KeyIn(uint64_t period) const {

@@ -15,6 +15,8 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "server/aws/dynamodb/expressions/dynamodb_error.h"
+#include "server/base/api/request_context.h"
+#include "server/base/api/task.h"
 #include "server/streams/tables/table_operations.h"
 
 namespace trireme::dynamodb {
@@ -36,8 +38,8 @@ class RequestToken {
                                                            absl::Time now);
 
   // Sees to it that tokens can be remembered; before any of the others.
-  static void MakeTable(TableOperations* tables, absl::Duration timeout,
-                        TableOperations::StatusDone done);
+  static Task<absl::Status> MakeTable(TableOperations* tables,
+                                      RequestContext context);
 
   // Whether this node knows that the transaction has happened.
   // IdempotentParameterMismatchException when it was another one.

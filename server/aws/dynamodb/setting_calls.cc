@@ -58,18 +58,16 @@ absl::Status SetTimeToLive(const TimeToLive& asked,
   return absl::OkStatus();
 }
 
-void ChangeTags(TableOperations* tables, const Json& request,
-                absl::Duration timeout,
-                std::function<absl::Status(TableDefinition*)> change,
-                AnswerDone done) {
-  const absl::StatusOr<std::string> name = ResourceNameIn(request);
-  if (!name.ok()) return done(ErrorAnswer(name.status()));
-  ChangeTable(
-      tables, {*name, std::move(change)}, timeout,
-      [done = std::move(done)](const absl::StatusOr<TablePtr>& table) mutable {
-        done(table.ok() ? OkAnswer(Json::object())
-                        : ErrorAnswer(table.status()));
-      });
+Task<absl::StatusOr<Answer>> ChangeTags(
+    TableOperations* tables, const Json& request,
+    std::function<absl::Status(TableDefinition*)> change_tags,
+    RequestContext context) {
+  CO_ASSIGN_OR_RETURN(std::string name, ResourceNameIn(request));
+  DefinitionChange change{std::move(name), std::move(change_tags)};
+  const absl::StatusOr<TablePtr> table =
+      co_await ChangeTable(tables, std::move(change), context);
+  CO_RETURN_IF_ERROR(table.status());
+  co_return OkAnswer(Json::object());
 }
 
 }  // namespace
@@ -96,25 +94,21 @@ Replied DescribeTimeToLive(const TableReader& reader, const Json& request) {
   return reply;
 }
 
-void UpdateTimeToLive(TableOperations* tables, const Json& request,
-                      absl::Duration timeout, AnswerDone done) {
-  const absl::StatusOr<std::string> name = TableNameIn(request);
-  if (!name.ok()) return done(ErrorAnswer(name.status()));
-  const absl::StatusOr<TimeToLive> asked = ParseTimeToLive(request);
-  if (!asked.ok()) return done(ErrorAnswer(asked.status()));
-  ChangeTable(tables,
-              {*name,
-               [asked = *asked](TableDefinition* definition) {
-                 return SetTimeToLive(asked, definition);
-               }},
-              timeout,
-              [asked = *asked, done = std::move(done)](
-                  const absl::StatusOr<TablePtr>& table) mutable {
-                if (!table.ok()) return done(ErrorAnswer(table.status()));
-                done(OkAnswer({{"TimeToLiveSpecification",
-                                {{"AttributeName", asked.attribute},
-                                 {"Enabled", asked.is_enabled}}}}));
-              });
+Task<absl::StatusOr<Answer>> UpdateTimeToLive(TableOperations* tables,
+                                              const Json& request,
+                                              RequestContext context) {
+  DefinitionChange change;
+  CO_ASSIGN_OR_RETURN(change.table_name, TableNameIn(request));
+  CO_ASSIGN_OR_RETURN(const TimeToLive asked, ParseTimeToLive(request));
+  change.change = [&](TableDefinition* definition) {
+    return SetTimeToLive(asked, definition);
+  };
+  const absl::StatusOr<TablePtr> table =
+      co_await ChangeTable(tables, std::move(change), context);
+  CO_RETURN_IF_ERROR(table.status());
+  co_return OkAnswer(
+      {{"TimeToLiveSpecification",
+        {{"AttributeName", asked.attribute}, {"Enabled", asked.is_enabled}}}});
 }
 
 Replied ListTagsOfResource(const TableReader& reader, const Json& request) {
@@ -128,33 +122,29 @@ Replied ListTagsOfResource(const TableReader& reader, const Json& request) {
   return reply;
 }
 
-void TagResource(TableOperations* tables, const Json& request,
-                 absl::Duration timeout, AnswerDone done) {
-  absl::StatusOr<std::map<std::string, std::string>> tags = ParseTags(request);
-  if (!tags.ok()) return done(ErrorAnswer(tags.status()));
-  ChangeTags(
-      tables, request, timeout,
-      [tags = *std::move(tags)](TableDefinition* definition) -> absl::Status {
-        for (const auto& [key, value] : tags) definition->tags[key] = value;
-        if (definition->tags.size() <= kTagsMax) return absl::OkStatus();
-        return ValidationError(
-            absl::StrCat("a table can have at most ", kTagsMax, " tags"));
-      },
-      std::move(done));
+Task<absl::StatusOr<Answer>> TagResource(TableOperations* tables,
+                                         const Json& request,
+                                         RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const auto tags, ParseTags(request));
+  const auto add = [&](TableDefinition* definition) {
+    for (const auto& [key, value] : tags) definition->tags[key] = value;
+    if (definition->tags.size() <= kTagsMax) return absl::OkStatus();
+    return ValidationError(
+        absl::StrCat("a table can have at most ", kTagsMax, " tags"));
+  };
+  co_return co_await ChangeTags(tables, request, add, context);
 }
 
-void UntagResource(TableOperations* tables, const Json& request,
-                   absl::Duration timeout, AnswerDone done) {
-  absl::StatusOr<std::vector<std::string>> keys =
-      StringsField(request, "TagKeys");
-  if (!keys.ok()) return done(ErrorAnswer(keys.status()));
-  ChangeTags(
-      tables, request, timeout,
-      [keys = *std::move(keys)](TableDefinition* definition) -> absl::Status {
-        for (const std::string& key : keys) definition->tags.erase(key);
-        return absl::OkStatus();
-      },
-      std::move(done));
+Task<absl::StatusOr<Answer>> UntagResource(TableOperations* tables,
+                                           const Json& request,
+                                           RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const std::vector<std::string> keys,
+                      StringsField(request, "TagKeys"));
+  const auto remove = [&](TableDefinition* definition) {
+    for (const std::string& key : keys) definition->tags.erase(key);
+    return absl::OkStatus();
+  };
+  co_return co_await ChangeTags(tables, request, remove, context);
 }
 
 }  // namespace trireme::dynamodb

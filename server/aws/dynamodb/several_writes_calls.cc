@@ -1,6 +1,5 @@
 // BatchWriteItem and TransactWriteItems.
 #include <array>
-#include <memory>
 #include <set>
 #include <utility>
 #include <vector>
@@ -78,30 +77,7 @@ absl::StatusOr<std::vector<PlannedWrite>> ParseBatch(const Json& request) {
   return writes;
 }
 
-// A batch as pieces that fit into an entry, written one after another.
-struct Batch {
-  TableOperations* tables = nullptr;
-  absl::Duration deadline;
-  std::vector<std::vector<PlannedWrite>> pieces;  // The last is the next.
-  Json body;
-  AnswerDone done;
-};
-
-void WritePieces(std::shared_ptr<Batch> batch) {
-  if (batch->pieces.empty()) return batch->done(OkAnswer(batch->body));
-  std::vector<PlannedWrite> piece = std::move(batch->pieces.back());
-  batch->pieces.pop_back();
-  TableOperations* const tables = batch->tables;
-  const absl::Duration left = batch->deadline - tables->clock()->MonotonicNow();
-  ItemWriter::Start(tables, std::move(piece), left,
-                    [batch](absl::StatusOr<ItemWriter::Outcomes> outcomes) {
-                      if (!outcomes.ok()) {
-                        return batch->done(ErrorAnswer(outcomes.status()));
-                      }
-                      WritePieces(batch);
-                    });
-}
-
+// A batch as pieces that fit into an entry.
 std::vector<std::vector<PlannedWrite>> CutPieces(
     std::vector<PlannedWrite> writes) {
   std::vector<std::vector<PlannedWrite>> pieces(1);
@@ -177,7 +153,7 @@ absl::StatusOr<std::vector<PlannedWrite>> ParseTransaction(
 }
 
 Answer CanceledAnswer(const ItemWriter::Outcomes& outcomes,
-                      const std::vector<bool>& tells_item) {
+                      const std::vector<PlannedWrite>& writes) {
   Json reasons = Json::array();
   std::vector<std::string> codes;
   for (size_t i = 0; i < outcomes.size(); ++i) {
@@ -190,7 +166,8 @@ Answer CanceledAnswer(const ItemWriter::Outcomes& outcomes,
     if (!outcome.status.ok()) {
       reason["Message"] = std::string(outcome.status.message());
     }
-    if (is_condition && tells_item[i] && outcome.before.has_value()) {
+    if (is_condition && writes[i].tells_item_of_failure &&
+        outcome.before.has_value()) {
       reason["Item"] = ToJson(*outcome.before);
     }
     reasons.push_back(std::move(reason));
@@ -213,49 +190,39 @@ bool AllDone(const ItemWriter::Outcomes& outcomes) {
 
 }  // namespace
 
-void BatchWriteItem(TableOperations* tables, const Json& request,
-                    absl::Duration timeout, AnswerDone done) {
-  absl::StatusOr<std::vector<PlannedWrite>> writes = ParseBatch(request);
-  if (!writes.ok()) return done(ErrorAnswer(writes.status()));
-  const absl::Status checked = CheckDistinct(tables, *writes);
-  if (!checked.ok()) return done(ErrorAnswer(checked));
-  auto batch = std::make_shared<Batch>();
-  batch->tables = tables;
-  batch->deadline = tables->clock()->MonotonicNow() + timeout;
-  batch->body = {{"UnprocessedItems", Json::object()}};
-  if (WantsCapacity(request)) {
-    batch->body["ConsumedCapacity"] = CapacityOf(TableNames(*writes));
+Task<absl::StatusOr<Answer>> BatchWriteItem(TableOperations* tables,
+                                            const Json& request,
+                                            RequestContext context) {
+  CO_ASSIGN_OR_RETURN(std::vector<PlannedWrite> writes, ParseBatch(request));
+  CO_RETURN_IF_ERROR(CheckDistinct(tables, writes));
+  Json body = {{"UnprocessedItems", Json::object()}};
+  if (WantsCapacity(request))
+    body["ConsumedCapacity"] = CapacityOf(TableNames(writes));
+  const auto pieces = CutPieces(std::move(writes));
+  for (auto piece = pieces.rbegin(); piece != pieces.rend(); ++piece) {
+    ItemWriter writer(tables, *piece);
+    const absl::StatusOr<ItemWriter::Outcomes> outcomes =
+        co_await writer.Run(context);
+    CO_RETURN_IF_ERROR(outcomes.status());
   }
-  batch->pieces = CutPieces(*std::move(writes));
-  batch->done = std::move(done);
-  WritePieces(std::move(batch));
+  co_return OkAnswer(body);
 }
 
-void TransactWriteItems(TableOperations* tables, const Json& request,
-                        absl::Duration timeout, AnswerDone done) {
-  absl::StatusOr<std::vector<PlannedWrite>> writes = ParseTransaction(request);
-  if (!writes.ok()) return done(ErrorAnswer(writes.status()));
-  absl::StatusOr<std::optional<RequestToken>> token =
-      RequestToken::Parse(request, tables->clock()->WallNow());
-  if (!token.ok()) return done(ErrorAnswer(token.status()));
+Task<absl::StatusOr<Answer>> TransactWriteItems(TableOperations* tables,
+                                                const Json& request,
+                                                RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const std::vector<PlannedWrite> writes,
+                      ParseTransaction(request));
+  CO_ASSIGN_OR_RETURN(std::optional<RequestToken> token,
+                      RequestToken::Parse(request, tables->clock()->WallNow()));
+  ItemWriter writer(tables, writes, std::move(token));
+  CO_ASSIGN_OR_RETURN(const ItemWriter::Outcomes outcomes,
+                      co_await writer.Run(context));
+  if (!AllDone(outcomes)) co_return CanceledAnswer(outcomes, writes);
   Json body = Json::object();
-  if (WantsCapacity(request)) {
-    body["ConsumedCapacity"] = CapacityOf(TableNames(*writes));
-  }
-  std::vector<bool> tells_item;
-  for (const PlannedWrite& write : *writes) {
-    tells_item.push_back(write.tells_item_of_failure);
-  }
-  ItemWriter::Start(
-      tables, *std::move(writes), timeout,
-      [body = std::move(body), tells_item = std::move(tells_item),
-       done = std::move(done)](
-          absl::StatusOr<ItemWriter::Outcomes> outcomes) mutable {
-        if (!outcomes.ok()) return done(ErrorAnswer(outcomes.status()));
-        done(AllDone(*outcomes) ? OkAnswer(body)
-                                : CanceledAnswer(*outcomes, tells_item));
-      },
-      *std::move(token));
+  if (WantsCapacity(request))
+    body["ConsumedCapacity"] = CapacityOf(TableNames(writes));
+  co_return OkAnswer(body);
 }
 
 }  // namespace trireme::dynamodb

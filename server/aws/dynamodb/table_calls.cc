@@ -1,6 +1,5 @@
 // CreateTable, DescribeTable, ListTables, UpdateTable, DeleteTable.
 #include <algorithm>
-#include <memory>
 #include <utility>
 #include <vector>
 
@@ -148,12 +147,10 @@ absl::Status Change(const AskedUpdate& asked, TableDefinition* definition) {
   return absl::OkStatus();
 }
 
-Answer DescriptionOf(TableOperations* tables,
-                     const absl::StatusOr<TablePtr>& table,
+Answer DescriptionOf(TableOperations* tables, const Table& table,
                      absl::string_view status) {
-  if (!table.ok()) return ErrorAnswer(table.status());
-  return OkAnswer({{"TableDescription",
-                    DescribeTable(**table, tables->account(), status)}});
+  return OkAnswer(
+      {{"TableDescription", DescribeTable(table, tables->account(), status)}});
 }
 
 }  // namespace
@@ -192,52 +189,41 @@ Replied ListTables(const TableReader& reader, const Json& request) {
   return reply;
 }
 
-void CreateTable(TableOperations* tables, const Json& request,
-                 absl::Duration timeout, AnswerDone done) {
-  const absl::StatusOr<std::string> name = TableNameIn(request);
-  if (!name.ok()) return done(ErrorAnswer(name.status()));
-  absl::StatusOr<TableDefinition> definition = ParseDefinition(request);
-  if (!definition.ok()) return done(ErrorAnswer(definition.status()));
-  std::string bytes = EncodeDefinition(*definition);
-  tables->Create(
-      *name, std::move(bytes), timeout,
-      [tables, definition = *std::move(definition),
-       done = std::move(done)](absl::StatusOr<FoundTable> found) mutable {
-        if (!found.ok()) return done(ErrorAnswer(found.status()));
-        auto table = std::make_shared<Table>();
-        table->found = *std::move(found);
-        table->definition = std::move(definition);
-        done(DescriptionOf(tables, TablePtr(std::move(table)), "ACTIVE"));
-      });
+Task<absl::StatusOr<Answer>> CreateTable(TableOperations* tables,
+                                         const Json& request,
+                                         RequestContext context) {
+  CO_ASSIGN_OR_RETURN(const std::string name, TableNameIn(request));
+  Table table;
+  CO_ASSIGN_OR_RETURN(table.definition, ParseDefinition(request));
+  CO_ASSIGN_OR_RETURN(table.found,
+                      co_await tables->Create(
+                          name, EncodeDefinition(table.definition), context));
+  co_return DescriptionOf(tables, table, "ACTIVE");
 }
 
-void UpdateTable(TableOperations* tables, const Json& request,
-                 absl::Duration timeout, AnswerDone done) {
-  const absl::StatusOr<std::string> name = TableNameIn(request);
-  if (!name.ok()) return done(ErrorAnswer(name.status()));
-  absl::StatusOr<AskedUpdate> asked = ParseAskedUpdate(request);
-  if (!asked.ok()) return done(ErrorAnswer(asked.status()));
+Task<absl::StatusOr<Answer>> UpdateTable(TableOperations* tables,
+                                         const Json& request,
+                                         RequestContext context) {
   DefinitionChange change;
-  change.table_name = *name;
-  change.change = [asked = *std::move(asked)](TableDefinition* definition) {
+  CO_ASSIGN_OR_RETURN(change.table_name, TableNameIn(request));
+  CO_ASSIGN_OR_RETURN(const AskedUpdate asked, ParseAskedUpdate(request));
+  change.change = [&](TableDefinition* definition) {
     return Change(asked, definition);
   };
-  ChangeTable(tables, std::move(change), timeout,
-              [tables, done = std::move(done)](
-                  const absl::StatusOr<TablePtr>& table) mutable {
-                done(DescriptionOf(tables, table, "ACTIVE"));
-              });
+  CO_ASSIGN_OR_RETURN(const TablePtr table,
+                      co_await ChangeTable(tables, std::move(change), context));
+  co_return DescriptionOf(tables, *table, "ACTIVE");
 }
 
-void DeleteTable(TableOperations* tables, const Json& request,
-                 absl::Duration timeout, AnswerDone done) {
-  const absl::StatusOr<std::string> name = TableNameIn(request);
-  if (!name.ok()) return done(ErrorAnswer(name.status()));
-  ChangeTable(tables, {*name, nullptr}, timeout,
-              [tables, done = std::move(done)](
-                  const absl::StatusOr<TablePtr>& table) mutable {
-                done(DescriptionOf(tables, table, "DELETING"));
-              });
+Task<absl::StatusOr<Answer>> DeleteTable(TableOperations* tables,
+                                         const Json& request,
+                                         RequestContext context) {
+  DefinitionChange deletion;
+  CO_ASSIGN_OR_RETURN(deletion.table_name, TableNameIn(request));
+  CO_ASSIGN_OR_RETURN(
+      const TablePtr table,
+      co_await ChangeTable(tables, std::move(deletion), context));
+  co_return DescriptionOf(tables, *table, "DELETING");
 }
 
 }  // namespace trireme::dynamodb

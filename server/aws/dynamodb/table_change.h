@@ -6,10 +6,10 @@
 #include <functional>
 #include <string>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
 #include "server/aws/dynamodb/table_definition.h"
+#include "server/base/api/request_context.h"
+#include "server/base/api/task.h"
 #include "server/streams/tables/table_operations.h"
 
 namespace trireme::dynamodb {
@@ -21,10 +21,10 @@ struct DefinitionChange {
   std::function<absl::Status(TableDefinition*)> change;
 };
 
-// `done` gets the table as it is then; one that went, as it was.
-void ChangeTable(TableOperations* tables, DefinitionChange change,
-                 absl::Duration timeout,
-                 absl::AnyInvocable<void(absl::StatusOr<TablePtr>)> done);
+// Returns the table as it is then; one that went, as it was.
+Task<absl::StatusOr<TablePtr>> ChangeTable(TableOperations* tables,
+                                           DefinitionChange change,
+                                           RequestContext context);
 
 }  // namespace trireme::dynamodb
 

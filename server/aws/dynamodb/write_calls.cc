@@ -1,6 +1,6 @@
 // PutItem, UpdateItem, DeleteItem.
+#include <span>
 #include <utility>
-#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "server/aws/dynamodb/calls.h"
@@ -57,79 +57,54 @@ std::optional<Item> Returned(ReturnValues wanted, const Update& update,
   return parts;
 }
 
-// What outlives the request.
-struct Asked {
-  ReturnValues values = ReturnValues::kNone;
-  Update update;
-  bool tells_item_of_failure = false;
-  bool wants_capacity = false;
-  std::string table_name;
-};
-
-Answer AnswerOf(const Asked& asked,
-                const absl::StatusOr<ItemWriter::Outcomes>& outcomes) {
-  if (!outcomes.ok()) return ErrorAnswer(outcomes.status());
-  const WriteOutcome& outcome = outcomes->front();
+Task<absl::StatusOr<Answer>> WriteOne(PlannedWrite::Kind kind,
+                                      TableOperations* tables,
+                                      const Json& request,
+                                      RequestContext context) {
+  CO_ASSIGN_OR_RETURN(PlannedWrite write, ParseWrite(kind, request));
+  CO_ASSIGN_OR_RETURN(const ReturnValues wanted,
+                      ParseReturnValues(request, kind));
+  write.needs_before = wanted != ReturnValues::kNone;
+  ItemWriter writer(tables, std::span(&write, 1));
+  CO_ASSIGN_OR_RETURN(const ItemWriter::Outcomes outcomes,
+                      co_await writer.Run(context));
+  const WriteOutcome& outcome = outcomes.front();
   Json body = Json::object();
   if (!outcome.status.ok()) {
-    if (IsConditionFailed(outcome.status) && asked.tells_item_of_failure &&
+    if (IsConditionFailed(outcome.status) && write.tells_item_of_failure &&
         outcome.before.has_value()) {
       body["Item"] = ToJson(*outcome.before);
     }
-    return ErrorAnswer(outcome.status, std::move(body));
+    co_return ErrorAnswer(outcome.status, std::move(body));
   }
-  const std::optional<Item> returned =
-      Returned(asked.values, asked.update, outcome);
+  const std::optional<Item> returned = Returned(wanted, write.update, outcome);
   if (returned.has_value()) body["Attributes"] = ToJson(*returned);
-  if (asked.wants_capacity) {
-    body["ConsumedCapacity"] = ConsumedCapacity(asked.table_name);
-  }
-  return OkAnswer(body);
-}
-
-absl::StatusOr<PlannedWrite> Parse(PlannedWrite::Kind kind, const Json& request,
-                                   Asked* asked) {
-  ASSIGN_OR_RETURN(PlannedWrite write, ParseWrite(kind, request));
-  ASSIGN_OR_RETURN(asked->values, ParseReturnValues(request, kind));
-  write.needs_before = asked->values != ReturnValues::kNone;
-  asked->update = write.update;
-  asked->tells_item_of_failure = write.tells_item_of_failure;
-  asked->wants_capacity = WantsCapacity(request);
-  asked->table_name = write.table_name;
-  return write;
-}
-
-void WriteOne(PlannedWrite::Kind kind, TableOperations* tables,
-              const Json& request, absl::Duration timeout, AnswerDone done) {
-  Asked asked;
-  absl::StatusOr<PlannedWrite> write = Parse(kind, request, &asked);
-  if (!write.ok()) return done(ErrorAnswer(write.status()));
-  std::vector<PlannedWrite> writes;
-  writes.push_back(*std::move(write));
-  ItemWriter::Start(tables, std::move(writes), timeout,
-                    [asked = std::move(asked), done = std::move(done)](
-                        absl::StatusOr<ItemWriter::Outcomes> outcomes) mutable {
-                      done(AnswerOf(asked, outcomes));
-                    });
+  if (WantsCapacity(request))
+    body["ConsumedCapacity"] = ConsumedCapacity(write.table_name);
+  co_return OkAnswer(body);
 }
 
 }  // namespace
 
-void PutItem(TableOperations* tables, const Json& request,
-             absl::Duration timeout, AnswerDone done) {
-  WriteOne(PlannedWrite::Kind::kPut, tables, request, timeout, std::move(done));
+Task<absl::StatusOr<Answer>> PutItem(TableOperations* tables,
+                                     const Json& request,
+                                     RequestContext context) {
+  co_return co_await WriteOne(PlannedWrite::Kind::kPut, tables, request,
+                              context);
 }
 
-void UpdateItem(TableOperations* tables, const Json& request,
-                absl::Duration timeout, AnswerDone done) {
-  WriteOne(PlannedWrite::Kind::kUpdate, tables, request, timeout,
-           std::move(done));
+Task<absl::StatusOr<Answer>> UpdateItem(TableOperations* tables,
+                                        const Json& request,
+                                        RequestContext context) {
+  co_return co_await WriteOne(PlannedWrite::Kind::kUpdate, tables, request,
+                              context);
 }
 
-void DeleteItem(TableOperations* tables, const Json& request,
-                absl::Duration timeout, AnswerDone done) {
-  WriteOne(PlannedWrite::Kind::kDelete, tables, request, timeout,
-           std::move(done));
+Task<absl::StatusOr<Answer>> DeleteItem(TableOperations* tables,
+                                        const Json& request,
+                                        RequestContext context) {
+  co_return co_await WriteOne(PlannedWrite::Kind::kDelete, tables, request,
+                              context);
 }
 
 }  // namespace trireme::dynamodb

@@ -5,6 +5,7 @@
 #include "absl/strings/match.h"
 #include "server/access/authorizer.h"
 #include "server/aws/endpoint/service_names.h"
+#include "server/aws/protocol/connection_thread.h"
 #include "server/aws/protocol/identity/sigv4.h"
 #include "storage/base/status_macros.h"
 
@@ -64,11 +65,16 @@ void AwsServer::Serve(std::shared_ptr<HttpExchange> exchange) {
   if (gate_ == nullptr || gate_->is_open()) {
     return Dispatch(std::move(exchange));
   }
-  gate_->Hold(StartGate::kHoldMax, [this, exchange] {
-    exchange->Post([this, exchange] {
-      if (!exchange->IsClosed()) Dispatch(exchange);
-    });
-  });
+  trireme::Start(DispatchAfterGate(std::move(exchange)));
+}
+
+Task<> AwsServer::DispatchAfterGate(std::shared_ptr<HttpExchange> exchange) {
+  const auto hold = [this](Resume<> resume) {
+    gate_->Hold(StartGate::kHoldMax, std::move(resume));
+  };
+  co_await Suspend(hold);
+  co_await EnterConnectionThread(exchange);
+  if (!exchange->IsClosed()) Dispatch(std::move(exchange));
 }
 
 bool AwsServer::AdmitSite(HttpExchange& exchange) const {

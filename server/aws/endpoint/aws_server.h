@@ -25,6 +25,7 @@
 #include "server/aws/protocol/aws_endpoint.h"
 #include "server/aws/sts/sts_service.h"
 #include "server/base/api/start_gate.h"
+#include "server/base/api/task.h"
 #include "server/base/config/tls_files.h"
 #include "server/base/http/http_server.h"
 #include "server/broker/served_broker.h"
@@ -80,6 +81,7 @@ class AwsServer : public HttpService {
   AwsServer(const AwsServerOptions& options, const Access* access);
   // False if it has responded with the error of Access::CheckSite.
   bool AdmitSite(HttpExchange& exchange) const;
+  Task<> DispatchAfterGate(std::shared_ptr<HttpExchange> exchange);
   void Dispatch(std::shared_ptr<HttpExchange> exchange);
   // See MetricsSink::Checks.
   AwsOr<std::string> AuthorizeMetrics(

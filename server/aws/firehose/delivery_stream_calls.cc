@@ -95,27 +95,22 @@ absl::StatusOr<CreateDeliveryStreamRequest> CreationOf(FirehoseCall& call) {
   return request;
 }
 
-void OnCreateDeliveryStream(const FirehoseCallPtr& call) {
-  absl::StatusOr<CreateDeliveryStreamRequest> request = CreationOf(*call);
-  if (!request.ok()) return call->Fail(request.status());
-  call->broker().delivery_streams().Create(
-      *std::move(request), kFirehoseTimeout,
-      [call](const absl::Status& status) {
-        // What is missing is the source, which is an argument.
-        if (ReasonOf(status) == ErrorReason::kResourceNotFound)
-          return call->Fail(BadSource(status.message()));
-        if (ReasonOf(status) == ErrorReason::kResourceInUse) {
-          return call->Fail(
-              MakeError(ErrorReason::kResourceInUse,
-                        absl::StrCat("delivery stream or ", status.message())));
-        }
-        if (!status.ok()) return call->Fail(status);
-        call->Respond([&](MessageWriter* writer) {
-          writer->Key("DeliveryStreamARN")
-              .String(
-                  DeliveryStreamArn(call->broker().account(), call->name()));
-        });
-      });
+Task<absl::Status> OnCreateDeliveryStream(FirehoseCall& call) {
+  CO_ASSIGN_OR_RETURN(CreateDeliveryStreamRequest request, CreationOf(call));
+  const absl::Status created = co_await call.broker().delivery_streams().Create(
+      std::move(request), call.context());
+  // What is missing is the source, which is an argument.
+  if (ReasonOf(created) == ErrorReason::kResourceNotFound)
+    co_return BadSource(created.message());
+  if (ReasonOf(created) == ErrorReason::kResourceInUse) {
+    co_return MakeError(ErrorReason::kResourceInUse,
+                        absl::StrCat("delivery stream or ", created.message()));
+  }
+  CO_RETURN_IF_ERROR(created);
+  call.writer()
+      ->Key("DeliveryStreamARN")
+      .String(DeliveryStreamArn(call.broker().account(), call.name()));
+  co_return absl::OkStatus();
 }
 
 absl::StatusOr<DeliveryStreamDestination> UpdateOf(FirehoseCall& call,
@@ -142,51 +137,51 @@ absl::StatusOr<DeliveryStreamDestination> UpdateOf(FirehoseCall& call,
   return AuthorizedPlan(call, updated);
 }
 
-void OnUpdateDestination(const FirehoseCallPtr& call, const Channel& channel) {
-  absl::StatusOr<DeliveryStreamDestination> update = UpdateOf(*call, channel);
-  if (!update.ok()) return call->Fail(update.status());
-  call->broker().delivery_streams().Update(
-      channel, *std::move(update), kFirehoseTimeout, AcknowledgeFirehose(call));
+Task<absl::Status> OnUpdateDestination(FirehoseCall& call,
+                                       const Channel& channel) {
+  CO_ASSIGN_OR_RETURN(DeliveryStreamDestination update,
+                      UpdateOf(call, channel));
+  co_return co_await call.broker().delivery_streams().Update(
+      channel, std::move(update), call.context());
 }
 
 // AllowForceDelete concerns KMS grants, which never hold up a deletion here.
-void OnDeleteDeliveryStream(const FirehoseCallPtr& call,
-                            const Channel& channel) {
-  call->broker().delivery_streams().Delete(channel, kFirehoseTimeout,
-                                           AcknowledgeFirehose(call));
+Task<absl::Status> OnDeleteDeliveryStream(FirehoseCall& call,
+                                          const Channel& channel) {
+  co_return co_await call.broker().delivery_streams().Delete(channel,
+                                                             call.context());
 }
 
-void OnDescribeDeliveryStream(const FirehoseCallPtr& call,
-                              const Channel& channel) {
-  const absl::StatusOr<DestinationSettings> settings =
-      DestinationSettings::Parse(channel.row.firehose().settings());
-  if (!settings.ok()) return call->Fail(settings.status());
+Task<absl::Status> OnDescribeDeliveryStream(FirehoseCall& call,
+                                            const Channel& channel) {
+  CO_ASSIGN_OR_RETURN(
+      const DestinationSettings settings,
+      DestinationSettings::Parse(channel.row.firehose().settings()));
   const bool has_destination =
-      call->input().String("ExclusiveStartDestinationId") < kDestinationId;
-  call->Respond([&](MessageWriter* writer) {
-    WriteDeliveryStream(call->broker(), channel,
-                        has_destination ? &*settings : nullptr,
-                        &writer->Key("DeliveryStreamDescription"));
-  });
+      call.input().String("ExclusiveStartDestinationId") < kDestinationId;
+  WriteDeliveryStream(call.broker(), channel,
+                      has_destination ? &settings : nullptr,
+                      &call.writer()->Key("DeliveryStreamDescription"));
+  co_return absl::OkStatus();
 }
 
-void OnListDeliveryStreams(const FirehoseCallPtr& call) {
-  const MessageView in = call->input();
+Task<absl::Status> OnListDeliveryStreams(FirehoseCall& call) {
+  const MessageView in = call.input();
   const absl::string_view type = in.String("DeliveryStreamType");
-  std::vector<Channel> channels = call->broker().delivery_streams().All();
+  std::vector<Channel> channels = call.broker().delivery_streams().All();
   std::erase_if(channels, [&](const Channel& one) {
     return one.row.name() <= in.String("ExclusiveStartDeliveryStreamName") ||
            (!type.empty() && type != DeliveryStreamTypeOf(one));
   });
   const auto limit =
       static_cast<size_t>(in.Integer("Limit").value_or(kListedByDefault));
-  call->Respond([&](MessageWriter* writer) {
-    writer->Key("DeliveryStreamNames").BeginList();
-    for (size_t i = 0; i < channels.size() && i < limit; ++i)
-      writer->String(channels[i].row.name());
-    writer->EndList();
-    writer->Key("HasMoreDeliveryStreams").Boolean(channels.size() > limit);
-  });
+  MessageWriter* const writer = call.writer();
+  writer->Key("DeliveryStreamNames").BeginList();
+  for (size_t i = 0; i < channels.size() && i < limit; ++i)
+    writer->String(channels[i].row.name());
+  writer->EndList();
+  writer->Key("HasMoreDeliveryStreams").Boolean(channels.size() > limit);
+  co_return absl::OkStatus();
 }
 
 Shape CreationShape() {

@@ -1,7 +1,7 @@
 // The tags of a delivery stream are those of its channel.
 #include <cstddef>
-#include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "server/aws/firehose/firehose_call.h"
@@ -10,42 +10,38 @@
 namespace trireme {
 namespace {
 
-void ChangeDeliveryStreamTags(const FirehoseCallPtr& call,
-                              const Channel& channel) {
-  const auto arn = std::make_shared<const std::string>(
-      OutletArn(kChannelKind, call->broker().account(), channel.id));
-  const StreamAddress address{"", *arn, /*is_resource=*/true};
-  auto done = [call, arn](const absl::Status& status) {
-    AcknowledgeFirehose(call)(status);
-  };
-  const RequestValues values = call->Target().values;
-  const ResourceOperations& resources = call->broker().resources();
+Task<absl::Status> ChangeDeliveryStreamTags(FirehoseCall& call,
+                                            const Channel& channel) {
+  const std::string arn =
+      OutletArn(kChannelKind, call.broker().account(), channel.id);
+  const StreamAddress address{"", arn, /*is_resource=*/true};
+  const RequestValues values = call.Target().values;
+  const ResourceOperations& resources = call.broker().resources();
   if (values.tags.empty()) {
-    resources.RemoveTags({address, values.removed_tag_keys}, kFirehoseTimeout,
-                         std::move(done));
-  } else {
-    resources.AddTags({address, values.tags}, kFirehoseTimeout,
-                      std::move(done));
+    RemoveTagsRequest request{address, values.removed_tag_keys};
+    co_return co_await resources.RemoveTags(std::move(request), call.context());
   }
+  AddTagsRequest request{address, values.tags};
+  co_return co_await resources.AddTags(std::move(request), call.context());
 }
 
-void OnListDeliveryStreamTags(const FirehoseCallPtr& call,
-                              const Channel& channel) {
+Task<absl::Status> OnListDeliveryStreamTags(FirehoseCall& call,
+                                            const Channel& channel) {
   const Tags tags(channel.row.tags().begin(), channel.row.tags().end());
   auto tag = tags.upper_bound(
-      std::string(call->input().String("ExclusiveStartTagKey")));
-  call->Respond([&](MessageWriter* writer) {
-    writer->Key("Tags").BeginList();
-    for (int32_t left = call->input().Integer("Limit").value_or(50);
-         tag != tags.end() && left > 0; ++tag, --left) {
-      writer->BeginMap();
-      writer->Key("Key").String(tag->first);
-      writer->Key("Value").String(tag->second);
-      writer->EndMap();
-    }
-    writer->EndList();
-    writer->Key("HasMoreTags").Boolean(tag != tags.end());
-  });
+      std::string(call.input().String("ExclusiveStartTagKey")));
+  MessageWriter* const writer = call.writer();
+  writer->Key("Tags").BeginList();
+  for (int32_t left = call.input().Integer("Limit").value_or(50);
+       tag != tags.end() && left > 0; ++tag, --left) {
+    writer->BeginMap();
+    writer->Key("Key").String(tag->first);
+    writer->Key("Value").String(tag->second);
+    writer->EndMap();
+  }
+  writer->EndList();
+  writer->Key("HasMoreTags").Boolean(tag != tags.end());
+  co_return absl::OkStatus();
 }
 
 }  // namespace

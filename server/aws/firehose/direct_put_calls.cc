@@ -1,7 +1,6 @@
 // The operations on the stream of a direct-put delivery stream: puts and
 // encryption.
 #include <cstddef>
-#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -10,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "server/aws/firehose/firehose_call.h"
 #include "server/aws/firehose/stream_encryption_settings.h"
+#include "server/aws/protocol/connection_thread.h"
 #include "server/delivery/channels/held_record.h"
 #include "server/streams/admin/settings_operations.h"
 #include "server/streams/writing/put_operations.h"
@@ -55,117 +55,103 @@ absl::Status FailureOfPut(FirehoseCall& call, const absl::Status& failure) {
       "' has just been deleted or replaced; nothing was done, so retry"));
 }
 
-using WritePuts = void (*)(FirehoseCall& call, const PutRecordsResponse& puts);
-
-void PutIntoStream(const FirehoseCallPtr& call, const Channel& channel,
-                   const std::vector<MessageView>& records, WritePuts write) {
-  const absl::StatusOr<StreamPtr> stream =
-      OwnStreamOf(*call, channel, "put the records into that stream instead");
-  if (!stream.ok()) return call->Fail(stream.status());
+// After a successful put, it continues on the connection's thread.
+Task<absl::StatusOr<PutRecordsResponse>> PutIntoStream(
+    FirehoseCall& call, const Channel& channel,
+    const std::vector<MessageView>& records) {
+  CO_ASSIGN_OR_RETURN(
+      const StreamPtr stream,
+      OwnStreamOf(call, channel, "put the records into that stream instead"));
   PutRecordsRequest request;
-  request.stream.name = (*stream)->name;
+  request.stream.name = stream->name;
   // Random keys spread the records over the shards.
-  const auto keys = std::make_shared<std::vector<std::string>>();
-  keys->reserve(records.size());
+  std::vector<std::string> keys;
+  keys.reserve(records.size());
   auto key = static_cast<uint32_t>(Machine::Current().RandomBits());
   size_t bytes = 0;
   for (const MessageView& record : records) {
-    keys->push_back(absl::StrCat(absl::Hex(key++)));
-    request.records.push_back({record.Bytes("Data"), keys->back(), ""});
+    keys.push_back(absl::StrCat(absl::Hex(key++)));
+    request.records.push_back({record.Bytes("Data"), keys.back(), ""});
     bytes += request.records.back().data.size();
   }
   if (bytes > kFirehoseBatchBytesMax) {
-    return call->Fail(MakeError(
+    co_return MakeError(
         ErrorReason::kInvalidArgument,
         absl::StrCat("the records have ", bytes, " bytes; the limit is ",
-                     kFirehoseBatchBytesMax, " per call")));
+                     kFirehoseBatchBytesMax, " per call"));
   }
-  call->broker().puts().PutRecords(
-      request, kFirehoseTimeout,
-      [call, keys, write,
-       stream = *stream](absl::StatusOr<PutRecordsResponse> puts) {
-        if (!puts.ok()) return call->Fail(FailureOfPut(*call, puts.status()));
-        // Encoding must not hold up the Broker's threads.
-        call->aws().exchange().Post(
-            [call, write, puts = *std::move(puts)] { write(*call, puts); });
-      });
+  absl::StatusOr<PutRecordsResponse> puts =
+      co_await call.broker().puts().PutRecords(std::move(request),
+                                               call.context());
+  if (!puts.ok()) co_return FailureOfPut(call, puts.status());
+  // Encoding must not hold up the Broker's threads.
+  co_await EnterConnectionThread(call.aws().exchange());
+  co_return std::move(puts);
 }
 
 std::string RecordIdOf(const PutResult& put) {
   return FirehoseRecordId(put.sequence_number.ToString());
 }
 
-void RespondToPutRecord(FirehoseCall& call, const PutRecordsResponse& puts) {
+Task<absl::Status> OnFirehosePutRecord(FirehoseCall& call,
+                                       const Channel& channel) {
+  const std::vector<MessageView> records(
+      1, MessageView(call.aws().message().at("Record")));
+  CO_ASSIGN_OR_RETURN(const PutRecordsResponse puts,
+                      co_await PutIntoStream(call, channel, records));
   const PutResult& put = puts.records.front();
-  if (!put.status.ok()) return call.Fail(put.status);
-  call.Respond([&](MessageWriter* writer) {
-    writer->Key("RecordId").String(RecordIdOf(put));
-    writer->Key("Encrypted").Boolean(puts.encrypted);
-  });
+  CO_RETURN_IF_ERROR(put.status);
+  call.writer()->Key("RecordId").String(RecordIdOf(put));
+  call.writer()->Key("Encrypted").Boolean(puts.encrypted);
+  co_return absl::OkStatus();
 }
 
-void RespondToPutRecordBatch(FirehoseCall& call,
-                             const PutRecordsResponse& puts) {
-  call.Respond([&](MessageWriter* writer) {
-    writer->Key("FailedPutCount")
-        .Integer(absl::c_count_if(puts.records, [](const PutResult& put) {
-          return !put.status.ok();
-        }));
-    writer->Key("Encrypted").Boolean(puts.encrypted);
-    writer->Key("RequestResponses").BeginList();
-    for (const PutResult& put : puts.records) {
-      writer->BeginMap();
-      if (put.status.ok()) {
-        writer->Key("RecordId").String(RecordIdOf(put));
-      } else {
-        // Firehose has only these two codes for a record.
-        const AwsError error =
-            FirehoseErrorOf(put.status, call.aws().request_id());
-        writer->Key("ErrorCode")
-            .String(error.http_status == 503 ? "ServiceUnavailableException"
-                                             : "InternalFailure");
-        writer->Key("ErrorMessage").String(error.message);
-      }
-      writer->EndMap();
+Task<absl::Status> OnPutRecordBatch(FirehoseCall& call,
+                                    const Channel& channel) {
+  const std::vector<MessageView> records = call.input().Structures("Records");
+  CO_ASSIGN_OR_RETURN(const PutRecordsResponse puts,
+                      co_await PutIntoStream(call, channel, records));
+  MessageWriter* const writer = call.writer();
+  writer->Key("FailedPutCount")
+      .Integer(absl::c_count_if(
+          puts.records, [](const PutResult& put) { return !put.status.ok(); }));
+  writer->Key("Encrypted").Boolean(puts.encrypted);
+  writer->Key("RequestResponses").BeginList();
+  for (const PutResult& put : puts.records) {
+    writer->BeginMap();
+    if (put.status.ok()) {
+      writer->Key("RecordId").String(RecordIdOf(put));
+    } else {
+      // Firehose has only these two codes for a record.
+      const AwsError error =
+          FirehoseErrorOf(put.status, call.aws().request_id());
+      writer->Key("ErrorCode")
+          .String(error.http_status == 503 ? "ServiceUnavailableException"
+                                           : "InternalFailure");
+      writer->Key("ErrorMessage").String(error.message);
     }
-    writer->EndList();
-  });
-}
-
-void OnFirehosePutRecord(const FirehoseCallPtr& call, const Channel& channel) {
-  PutIntoStream(call, channel,
-                {MessageView(call->aws().message().at("Record"))},
-                RespondToPutRecord);
-}
-
-void OnPutRecordBatch(const FirehoseCallPtr& call, const Channel& channel) {
-  PutIntoStream(call, channel, call->input().Structures("Records"),
-                RespondToPutRecordBatch);
-}
-
-void ChangeEncryption(const FirehoseCallPtr& call, const Channel& channel,
-                      bool starts) {
-  const absl::StatusOr<StreamPtr> stream = OwnStreamOf(
-      *call, channel, "change the encryption of that stream instead");
-  if (!stream.ok()) return call->Fail(stream.status());
-  const absl::StatusOr<std::string> key_id = KeyIdOf(
-      call->input().Structure("DeliveryStreamEncryptionConfigurationInput"));
-  if (!key_id.ok()) return call->Fail(key_id.status());
-  auto acknowledge = AcknowledgeFirehose(call);
-  if ((*stream)->kms_key_id == (starts ? *key_id : ""))
-    return acknowledge(absl::OkStatus());
-  const auto key = std::make_shared<const std::string>(*key_id);
-  const EncryptionRequest request{{(*stream)->name, ""}, true, *key};
-  // The request has views of these.
-  auto done = [acknowledge, key, stream = *stream](const absl::Status& status) {
-    acknowledge(status);
-  };
-  SettingsOperations& settings = call->broker().settings();
-  if (starts) {
-    settings.StartStreamEncryption(request, kFirehoseTimeout, std::move(done));
-  } else {
-    settings.StopStreamEncryption(request, kFirehoseTimeout, std::move(done));
+    writer->EndMap();
   }
+  writer->EndList();
+  co_return absl::OkStatus();
+}
+
+template <bool kStarts>
+Task<absl::Status> ChangeEncryption(FirehoseCall& call,
+                                    const Channel& channel) {
+  CO_ASSIGN_OR_RETURN(
+      const StreamPtr stream,
+      OwnStreamOf(call, channel,
+                  "change the encryption of that stream instead"));
+  CO_ASSIGN_OR_RETURN(const std::string key_id,
+                      KeyIdOf(call.input().Structure(
+                          "DeliveryStreamEncryptionConfigurationInput")));
+  if (stream->kms_key_id == (kStarts ? key_id : "")) co_return absl::OkStatus();
+  const EncryptionRequest request{{stream->name, ""}, true, key_id};
+  SettingsOperations& settings = call.broker().settings();
+  if (kStarts)
+    co_return co_await settings.StartStreamEncryption(request, call.context());
+  co_return co_await settings.StopStreamEncryption(request, call.context());
 }
 
 Shape FirehoseRecordShape() {
@@ -191,13 +177,9 @@ std::vector<FirehoseOperation> DirectPutCalls() {
           {"StartDeliveryStreamEncryption",
            OfDeliveryStream({{"DeliveryStreamEncryptionConfigurationInput",
                               EncryptionInputShape()}}),
-           [](const FirehoseCallPtr& call, const Channel& channel) {
-             ChangeEncryption(call, channel, /*starts=*/true);
-           }},
+           ChangeEncryption</*kStarts=*/true>},
           {"StopDeliveryStreamEncryption", OfDeliveryStream({}),
-           [](const FirehoseCallPtr& call, const Channel& channel) {
-             ChangeEncryption(call, channel, /*starts=*/false);
-           }}};
+           ChangeEncryption</*kStarts=*/false>}};
 }
 
 }  // namespace trireme

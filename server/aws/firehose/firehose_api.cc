@@ -38,19 +38,33 @@ std::optional<AwsError> CheckFirehoseInput(const Shape& input, AwsCall& call) {
   return ToAwsError(violations.ToStatus(), call.request_id());
 }
 
-void RunFirehoseCall(const FirehoseOperation& operation,
-                     const FirehoseCallPtr& call,
-                     const absl::StatusOr<Channel>& channel) {
-  const absl::Status allowed = call->broker().authorizer().Check(
-      call->aws().caller(), *operation.declared, call->Target());
-  if (!allowed.ok()) return call->Fail(allowed);
-  if (operation.run != nullptr) return operation.run(call);
-  if (!channel.ok()) return call->Fail(channel.status());
-  operation.run_on(call, *channel);
-}
-
-absl::StatusOr<Channel> NamedDeliveryStream(FirehoseCall& call) {
-  return call.broker().delivery_streams().Find(call.name());
+Task<absl::Status> AuthorizeAndRun(const FirehoseOperation& operation,
+                                   FirehoseCall& call) {
+  Broker& broker = call.broker();
+  absl::StatusOr<Channel> channel;
+  const auto authorize = [&] {
+    return broker.authorizer().Check(call.context().caller(),
+                                     *operation.declared, call.Target());
+  };
+  const auto local = [&]() -> std::optional<absl::Status> {
+    if (!operation.is_put) return std::nullopt;
+    channel = broker.delivery_streams().Find(call.name());
+    if (!channel.ok() || channel->status() != OutletStatus::kActive ||
+        !channel->is_direct_put())
+      return std::nullopt;
+    return authorize();
+  };
+  const auto fresh = [&] {
+    channel = broker.delivery_streams().Find(call.name());
+    return authorize();
+  };
+  Router& router =
+      operation.is_put ? broker.router() : broker.tables().router();
+  CO_RETURN_IF_ERROR(
+      co_await router.LocalOrFresh(local, fresh, call.context()));
+  if (operation.run != nullptr) co_return co_await operation.run(call);
+  CO_RETURN_IF_ERROR(channel.status());
+  co_return co_await operation.run_on(call, *channel);
 }
 
 }  // namespace
@@ -66,29 +80,17 @@ FirehoseApi::FirehoseApi(const ServedBroker* served) : served_(served) {
   }
 }
 
-void FirehoseApi::Run(std::shared_ptr<AwsCall> aws) {
+Task<> FirehoseApi::Run(std::shared_ptr<AwsCall> aws) {
   const FirehoseOperation& operation = operations_.at(aws->operation());
   // Kinesis has a PutRecord too.
   aws->Measure(served_->calls().Of(absl::StrCat("Firehose.", operation.name)));
   if (const auto error = CheckFirehoseInput(operation.input, *aws))
-    return aws->Fail(*error);
+    co_return aws->Fail(*error);
   const absl::StatusOr<Broker*> broker = served_->Get();
   if (!broker.ok())
-    return aws->Fail(ToAwsError(broker.status(), aws->request_id()));
-  const auto call = std::make_shared<FirehoseCall>(std::move(aws), *broker);
-  if (operation.is_put) {
-    const absl::StatusOr<Channel> known = NamedDeliveryStream(*call);
-    if (known.ok() && known->status() == OutletStatus::kActive &&
-        known->is_direct_put())
-      return RunFirehoseCall(operation, call, known);
-  }
-  Router& router =
-      operation.is_put ? (*broker)->router() : (*broker)->tables().router();
-  router.Refresh(kFirehoseTimeout,
-                 [&operation, call](const absl::Status& fresh) {
-                   if (!fresh.ok()) return call->Fail(fresh);
-                   RunFirehoseCall(operation, call, NamedDeliveryStream(*call));
-                 });
+    co_return aws->Fail(ToAwsError(broker.status(), aws->request_id()));
+  FirehoseCall call(aws.get(), *broker);
+  call.Respond(co_await AuthorizeAndRun(operation, call));
 }
 
 }  // namespace trireme

@@ -27,7 +27,7 @@ class FirehoseApi : public AwsApi {
   std::string WhyNot(absl::string_view /*operation*/) const override {
     return "";
   }
-  void Run(std::shared_ptr<AwsCall> aws) override;
+  Task<> Run(std::shared_ptr<AwsCall> aws) override;
 
  private:
   // Set at construction.

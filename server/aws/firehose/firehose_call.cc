@@ -23,16 +23,11 @@ AccessTarget FirehoseCall::Target() const {
   return target;
 }
 
-void FirehoseCall::Respond(absl::FunctionRef<void(MessageWriter*)> write) {
-  MessageWriter writer(aws_->format());
-  writer.BeginMap();
-  write(&writer);
-  writer.EndMap();
-  aws_->Respond(absl::Cord(writer.Take()));
-}
-
-void FirehoseCall::Fail(const absl::Status& status) {
-  aws_->Fail(FirehoseErrorOf(status, aws_->request_id()));
+void FirehoseCall::Respond(const absl::Status& status) {
+  if (!status.ok())
+    return aws_->Fail(FirehoseErrorOf(status, aws_->request_id()));
+  writer_.EndMap();
+  aws_->Respond(absl::Cord(writer_.Take()));
 }
 
 AwsError FirehoseErrorOf(const absl::Status& status,

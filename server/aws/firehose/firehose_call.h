@@ -1,15 +1,12 @@
-// FirehoseCall is one call of the Firehose API: its checked input, and how it
-// ends.
+// FirehoseCall is one call of the Firehose API: its checked input, and the
+// fields of its response.
 //
-// Shared by the call's callbacks; the input lives as long as it.
+// Owned by FirehoseApi::Run.
 #ifndef TRIREME_SERVER_AWS_FIREHOSE_FIREHOSE_CALL_H_
 #define TRIREME_SERVER_AWS_FIREHOSE_FIREHOSE_CALL_H_
 
-#include <memory>
-#include <utility>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "server/access/authorizer.h"
@@ -18,6 +15,8 @@
 #include "server/aws/protocol/message_writer.h"
 #include "server/aws/protocol/shape.h"
 #include "server/base/api/channel_api.h"
+#include "server/base/api/request_context.h"
+#include "server/base/api/task.h"
 #include "server/broker/broker.h"
 
 namespace trireme {
@@ -27,9 +26,15 @@ inline constexpr absl::Duration kFirehoseTimeout = absl::Seconds(10);
 
 class FirehoseCall {
  public:
-  // `aws`'s message has passed the operation's shape.
-  FirehoseCall(std::shared_ptr<AwsCall> aws, Broker* broker)
-      : aws_(std::move(aws)), broker_(broker) {}
+  // `aws`'s message has passed the operation's shape, and `aws` must outlive
+  // the call.
+  FirehoseCall(AwsCall* aws, Broker* broker)
+      : aws_(aws),
+        broker_(broker),
+        context_(broker->clock(), kFirehoseTimeout, &aws->caller()),
+        writer_(aws->format()) {
+    writer_.BeginMap();
+  }
 
   MessageView input() const { return MessageView(aws_->message()); }
   absl::string_view name() const {
@@ -37,34 +42,32 @@ class FirehoseCall {
   }
   AwsCall& aws() { return *aws_; }
   Broker& broker() { return *broker_; }
+  const RequestContext& context() const { return context_; }
   // The resources and the tags that the request names.
   AccessTarget Target() const;
 
-  // `write` writes the fields of the response.
-  void Respond(absl::FunctionRef<void(MessageWriter*)> write);
-  void Fail(const absl::Status& status);
+  // The operation writes the fields of the response to it.
+  MessageWriter* writer() { return &writer_; }
+  // Sends the response, or the error instead.
+  void Respond(const absl::Status& status);
 
  private:
-  const std::shared_ptr<AwsCall> aws_;
+  // Set at construction.
+  AwsCall* const aws_;
   Broker* const broker_;
-};
-using FirehoseCallPtr = std::shared_ptr<FirehoseCall>;
+  const RequestContext context_;
 
-// Ends a call of an operation without output.
-inline auto AcknowledgeFirehose(FirehoseCallPtr call) {
-  return [call = std::move(call)](const absl::Status& status) {
-    if (!status.ok()) return call->Fail(status);
-    call->Respond([](MessageWriter*) {});
-  };
-}
+  MessageWriter writer_;
+};
 
 // An operation runs once it is authorized, and has one of the two functions.
 struct FirehoseOperation {
   absl::string_view name;
   Shape input;
   // It gets the delivery stream that the request names.
-  void (*run_on)(const FirehoseCallPtr& call, const Channel& channel) = nullptr;
-  void (*run)(const FirehoseCallPtr& call) = nullptr;
+  Task<absl::Status> (*run_on)(FirehoseCall& call,
+                               const Channel& channel) = nullptr;
+  Task<absl::Status> (*run)(FirehoseCall& call) = nullptr;
   // It needs no read barrier while this node knows the delivery stream as
   // active.
   bool is_put = false;

@@ -10,7 +10,6 @@
 #include "server/aws/glue/glue_operations.h"
 #include "server/schemas/data_catalog_changes.h"
 #include "storage/base/errors.h"
-#include "storage/base/status_macros.h"
 
 namespace trireme {
 namespace {
@@ -136,53 +135,52 @@ void WriteCatalogPage(const SchemaTable& rows, const GlueCall& call,
   if (has_more) writer->Key("NextToken").String(last);
 }
 
-void OnCreateDatabase(const GlueCallPtr& call) {
-  const std::string& name = call->catalog_name().database;
-  call->ChangeCatalog([name, now = call->now(),
-                       definition = DefinitionOf(*call, "DatabaseInput", name),
-                       tags = call->input().StringMap<SchemaTags>("Tags")](
-                          const SchemaTable& rows) {
+Task<absl::Status> OnCreateDatabase(const GlueCall& call,
+                                    MessageWriter* /*writer*/) {
+  const std::string& name = call.catalog_name().database;
+  const std::string definition = DefinitionOf(call, "DatabaseInput", name);
+  const auto tags = call.input().StringMap<SchemaTags>("Tags");
+  const auto plan = [&, now = call.now()](const SchemaTable& rows) {
     return CreateDatabase(rows, name, definition, tags, now);
-  });
+  };
+  co_return co_await call.ChangeCatalog(plan);
 }
 
-void OnGetDatabase(const GlueCallPtr& call) {
-  call->Answer([](const SchemaTable& rows, const GlueCall& self,
-                  MessageWriter* writer) -> absl::Status {
-    ASSIGN_OR_RETURN(const auto found,
-                     FindDatabase(rows, self.catalog_name().database));
-    WriteCatalogEntry(self, found.row, &writer->Key("Database"));
-    return absl::OkStatus();
-  });
+Task<absl::Status> OnGetDatabase(const GlueCall& call, MessageWriter* writer) {
+  CO_ASSIGN_OR_RETURN(const SchemaTable rows, co_await call.Read());
+  CO_ASSIGN_OR_RETURN(const auto found,
+                      FindDatabase(rows, call.catalog_name().database));
+  WriteCatalogEntry(call, found.row, &writer->Key("Database"));
+  co_return absl::OkStatus();
 }
 
-void OnGetDatabases(const GlueCallPtr& call) {
-  call->Answer(
-      [](const SchemaTable& rows, const GlueCall& self, MessageWriter* writer) {
-        WriteCatalogPage<v1::CatalogDatabaseRow>(
-            rows, self, DatabaseKey(""), "DatabaseList",
-            [&](const std::string& name) {
-              return self.IsAllowedOn(ActsOn::kDatabase, {name, ""});
-            },
-            writer);
-        return absl::OkStatus();
-      });
+Task<absl::Status> OnGetDatabases(const GlueCall& call, MessageWriter* writer) {
+  CO_ASSIGN_OR_RETURN(const SchemaTable rows, co_await call.Read());
+  WriteCatalogPage<v1::CatalogDatabaseRow>(
+      rows, call, DatabaseKey(""), "DatabaseList",
+      [&](const std::string& name) {
+        return call.IsAllowedOn(ActsOn::kDatabase, {name, ""});
+      },
+      writer);
+  co_return absl::OkStatus();
 }
 
-void OnUpdateDatabase(const GlueCallPtr& call) {
-  const std::string& name = call->catalog_name().database;
-  call->ChangeCatalog(
-      [name, definition = DefinitionOf(*call, "DatabaseInput", name)](
-          const SchemaTable& rows) {
-        return UpdateDatabase(rows, name, definition);
-      });
+Task<absl::Status> OnUpdateDatabase(const GlueCall& call,
+                                    MessageWriter* /*writer*/) {
+  const std::string& name = call.catalog_name().database;
+  const std::string definition = DefinitionOf(call, "DatabaseInput", name);
+  const auto plan = [&](const SchemaTable& rows) {
+    return UpdateDatabase(rows, name, definition);
+  };
+  co_return co_await call.ChangeCatalog(plan);
 }
 
-void OnDeleteDatabase(const GlueCallPtr& call) {
-  call->ChangeCatalog(
-      [name = call->catalog_name().database](const SchemaTable& rows) {
-        return DeleteDatabase(rows, name);
-      });
+Task<absl::Status> OnDeleteDatabase(const GlueCall& call,
+                                    MessageWriter* /*writer*/) {
+  const auto plan = [&](const SchemaTable& rows) {
+    return DeleteDatabase(rows, call.catalog_name().database);
+  };
+  co_return co_await call.ChangeCatalog(plan);
 }
 
 // The shape cannot require it, because an Iceberg request has none, and that
@@ -193,68 +191,66 @@ absl::StatusOr<std::string> TableDefinitionOf(const GlueCall& call) {
   return DefinitionOf(call, "TableInput", call.catalog_name().table);
 }
 
-void OnCreateCatalogTable(const GlueCallPtr& call) {
-  absl::StatusOr<std::string> definition = TableDefinitionOf(*call);
-  if (!definition.ok()) return call->Fail(definition.status());
-  call->ChangeCatalog([name = call->catalog_name(),
-                       definition = *std::move(definition),
-                       now = call->now()](const SchemaTable& rows) {
-    return CreateCatalogTable(rows, name, definition, now);
-  });
+Task<absl::Status> OnCreateCatalogTable(const GlueCall& call,
+                                        MessageWriter* /*writer*/) {
+  CO_ASSIGN_OR_RETURN(const std::string definition, TableDefinitionOf(call));
+  const auto plan = [&, now = call.now()](const SchemaTable& rows) {
+    return CreateCatalogTable(rows, call.catalog_name(), definition, now);
+  };
+  co_return co_await call.ChangeCatalog(plan);
 }
 
-void OnGetCatalogTable(const GlueCallPtr& call) {
-  call->Answer([](const SchemaTable& rows, const GlueCall& self,
-                  MessageWriter* writer) -> absl::Status {
-    ASSIGN_OR_RETURN(const auto found,
-                     FindCatalogTable(rows, self.catalog_name()));
-    WriteCatalogEntry(self, found.row, &writer->Key("Table"));
-    return absl::OkStatus();
-  });
+Task<absl::Status> OnGetCatalogTable(const GlueCall& call,
+                                     MessageWriter* writer) {
+  CO_ASSIGN_OR_RETURN(const SchemaTable rows, co_await call.Read());
+  CO_ASSIGN_OR_RETURN(const auto found,
+                      FindCatalogTable(rows, call.catalog_name()));
+  WriteCatalogEntry(call, found.row, &writer->Key("Table"));
+  co_return absl::OkStatus();
 }
 
-void OnGetCatalogTables(const GlueCallPtr& call) {
-  call->Answer([](const SchemaTable& rows, const GlueCall& self,
-                  MessageWriter* writer) -> absl::Status {
-    const std::string& database = self.catalog_name().database;
-    RETURN_IF_ERROR(FindDatabase(rows, database).status());
-    WriteCatalogPage<v1::CatalogTableRow>(
-        rows, self, CatalogTableKey({database, ""}), "TableList",
-        [&](const std::string& name) {
-          return self.IsAllowedOn(ActsOn::kCatalogTable, {database, name});
-        },
-        writer);
-    return absl::OkStatus();
-  });
+Task<absl::Status> OnGetCatalogTables(const GlueCall& call,
+                                      MessageWriter* writer) {
+  CO_ASSIGN_OR_RETURN(const SchemaTable rows, co_await call.Read());
+  const std::string& database = call.catalog_name().database;
+  CO_RETURN_IF_ERROR(FindDatabase(rows, database).status());
+  WriteCatalogPage<v1::CatalogTableRow>(
+      rows, call, CatalogTableKey({database, ""}), "TableList",
+      [&](const std::string& name) {
+        return call.IsAllowedOn(ActsOn::kCatalogTable, {database, name});
+      },
+      writer);
+  co_return absl::OkStatus();
 }
 
-void OnUpdateCatalogTable(const GlueCallPtr& call) {
-  absl::StatusOr<std::string> definition = TableDefinitionOf(*call);
-  if (!definition.ok()) return call->Fail(definition.status());
-  CatalogTableUpdate update{*std::move(definition),
-                            std::string(call->input().String("VersionId")),
-                            call->input().Boolean("SkipArchive")};
-  call->ChangeCatalog([name = call->catalog_name(), update = std::move(update),
-                       now = call->now()](const SchemaTable& rows) {
-    return UpdateCatalogTable(rows, name, update, now);
-  });
+Task<absl::Status> OnUpdateCatalogTable(const GlueCall& call,
+                                        MessageWriter* /*writer*/) {
+  CO_ASSIGN_OR_RETURN(std::string definition, TableDefinitionOf(call));
+  const CatalogTableUpdate update{std::move(definition),
+                                  std::string(call.input().String("VersionId")),
+                                  call.input().Boolean("SkipArchive")};
+  const auto plan = [&, now = call.now()](const SchemaTable& rows) {
+    return UpdateCatalogTable(rows, call.catalog_name(), update, now);
+  };
+  co_return co_await call.ChangeCatalog(plan);
 }
 
-void OnDeleteCatalogTable(const GlueCallPtr& call) {
-  call->ChangeCatalog([name = call->catalog_name()](const SchemaTable& rows) {
-    return DeleteCatalogTable(rows, name);
-  });
+Task<absl::Status> OnDeleteCatalogTable(const GlueCall& call,
+                                        MessageWriter* /*writer*/) {
+  const auto plan = [&](const SchemaTable& rows) {
+    return DeleteCatalogTable(rows, call.catalog_name());
+  };
+  co_return co_await call.ChangeCatalog(plan);
 }
 
 // No table can have a partition index, but Terraform asks for them.
-void OnGetPartitionIndexes(const GlueCallPtr& call) {
-  call->Answer([](const SchemaTable& rows, const GlueCall& self,
-                  MessageWriter* writer) -> absl::Status {
-    RETURN_IF_ERROR(FindCatalogTable(rows, self.catalog_name()).status());
-    writer->Key("PartitionIndexDescriptorList").BeginList();
-    writer->EndList();
-    return absl::OkStatus();
-  });
+Task<absl::Status> OnGetPartitionIndexes(const GlueCall& call,
+                                         MessageWriter* writer) {
+  CO_ASSIGN_OR_RETURN(const SchemaTable rows, co_await call.Read());
+  CO_RETURN_IF_ERROR(FindCatalogTable(rows, call.catalog_name()).status());
+  writer->Key("PartitionIndexDescriptorList").BeginList();
+  writer->EndList();
+  co_return absl::OkStatus();
 }
 
 Shape TableRequestShape(std::vector<ShapeMember> fields) {

@@ -27,22 +27,30 @@ std::string GlueApi::WhyNot(absl::string_view operation) const {
       "the definitions of databases and tables");
 }
 
-void GlueApi::Run(std::shared_ptr<AwsCall> call) {
-  const GlueOperation& operation = operations_.at(call->operation());
-  call->Measure(served_->calls().Of(operation.name));
+Task<> GlueApi::Run(std::shared_ptr<AwsCall> aws) {
+  const auto fail = [&](const absl::Status& status) {
+    aws->Fail(GlueErrorOf(status, aws->request_id()));
+  };
+  const GlueOperation& operation = operations_.at(aws->operation());
+  aws->Measure(served_->calls().Of(operation.name));
   if (const std::optional<std::string> wrong =
-          operation.input.CheckTypes(call->format(), &call->message())) {
-    return call->Fail({400, "SerializationException", *wrong});
+          operation.input.CheckTypes(aws->format(), &aws->message())) {
+    co_return aws->Fail({400, "SerializationException", *wrong});
   }
   Violations violations;
-  operation.input.CheckConstraints(call->message(), &violations);
-  if (!violations.empty())
-    return call->Fail(GlueErrorOf(violations.ToStatus(), call->request_id()));
+  operation.input.CheckConstraints(aws->message(), &violations);
+  if (!violations.empty()) co_return fail(violations.ToStatus());
   const absl::StatusOr<Broker*> broker = served_->Get();
-  if (!broker.ok())
-    return call->Fail(GlueErrorOf(broker.status(), call->request_id()));
-  std::make_shared<GlueCall>(std::move(call), *broker)
-      ->RunIfAllowed(*operation.declared, operation.run);
+  if (!broker.ok()) co_return fail(broker.status());
+
+  GlueCall call(aws.get(), *broker, operation.declared);
+  MessageWriter writer(aws->format());
+  writer.BeginMap();
+  absl::Status status = co_await call.Authorize();
+  if (status.ok()) status = co_await operation.run(call, &writer);
+  if (!status.ok()) co_return fail(status);
+  writer.EndMap();
+  aws->Respond(absl::Cord(writer.Take()));
 }
 
 }  // namespace trireme

@@ -24,7 +24,7 @@ class GlueApi : public AwsApi {
     return operations_.contains(operation);
   }
   std::string WhyNot(absl::string_view operation) const override;
-  void Run(std::shared_ptr<AwsCall> call) override;
+  Task<> Run(std::shared_ptr<AwsCall> aws) override;
 
  private:
   // Set at construction.

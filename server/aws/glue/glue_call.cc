@@ -30,8 +30,12 @@ Shape GlueArnShape() { return String().Length(1, kGlueArnCharactersMax); }
 
 }  // namespace
 
-GlueCall::GlueCall(std::shared_ptr<AwsCall> aws, Broker* broker)
-    : aws_(std::move(aws)), broker_(broker) {}
+GlueCall::GlueCall(AwsCall* aws, Broker* broker, const ApiOperation* operation)
+    : aws_(aws),
+      broker_(broker),
+      operation_(operation),
+      context_(broker->clock(), kTimeout, &aws->caller()),
+      registry_(&broker->tables()) {}
 
 absl::Time GlueCall::now() const { return broker_->clock()->WallNow(); }
 
@@ -104,42 +108,23 @@ absl::StatusOr<SchemaTarget> GlueCall::Target(ActsOn acts_on) const {
   return target;
 }
 
-void GlueCall::RunIfAllowed(const ApiOperation& operation,
-                            void (*run)(const GlueCallPtr& call)) {
-  operation_ = &operation;
-  is_of_catalog_ = ActsOnDataCatalog(operation.acts_on) ||
-                   IsCatalogArn(input().String("ResourceArn"));
-  if (is_of_catalog_) return RunOnCatalog(run);
-  const absl::StatusOr<SchemaTarget> target = Target(operation.acts_on);
-  if (!target.ok()) return Fail(target.status());
-  CheckSchemaAccess(
-      *broker_, aws_->caller(), operation, *target, kTimeout,
-      [self = shared_from_this(), run](const absl::Status& allowed) {
-        if (!allowed.ok()) return self->Fail(allowed);
-        run(self);
-      });
-}
-
-void GlueCall::RunOnCatalog(Run run) {
-  absl::StatusOr<CatalogName> name =
-      CatalogNameOf(input(), operation_->acts_on, account());
-  if (!name.ok()) return Fail(name.status());
-  catalog_name_ = *std::move(name);
+Task<absl::Status> GlueCall::Authorize() {
+  const ActsOn acts_on = operation_->acts_on;
+  is_of_catalog_ =
+      ActsOnDataCatalog(acts_on) || IsCatalogArn(input().String("ResourceArn"));
+  if (!is_of_catalog_) {
+    CO_ASSIGN_OR_RETURN(SchemaTarget target, Target(acts_on));
+    co_return co_await CheckSchemaAccess(*broker_, *operation_,
+                                         std::move(target), context_);
+  }
+  CO_ASSIGN_OR_RETURN(catalog_name_,
+                      CatalogNameOf(input(), acts_on, account()));
   // Policies may depend on the tags of the database, so they must be current.
-  broker_->tables().Refresh(
-      kTimeout, [self = shared_from_this(), run](absl::Status status) {
-        if (status.ok()) status = self->CheckCatalogCall();
-        if (!status.ok()) return self->Fail(status);
-        run(self);
-      });
-}
-
-absl::Status GlueCall::CheckCatalogCall() const {
-  RETURN_IF_ERROR(broker_->authorizer().Check(
+  CO_RETURN_IF_ERROR(co_await broker_->tables().Refresh(context_));
+  CO_RETURN_IF_ERROR(broker_->authorizer().Check(
       aws_->caller(), *operation_,
-      CatalogResource(&broker_->tables(), operation_->acts_on, catalog_name_),
-      Values()));
-  return CheckCatalogRequest(message(), account());
+      CatalogResource(&broker_->tables(), acts_on, catalog_name_), Values()));
+  co_return CheckCatalogRequest(message(), account());
 }
 
 bool GlueCall::IsAllowedOn(ActsOn acts_on, const CatalogName& name) const {
@@ -153,49 +138,29 @@ bool GlueCall::IsAllowedOn(ActsOn acts_on, const CatalogName& name) const {
              .outcome == AccessDecision::Outcome::kAllow;
 }
 
-bool GlueCall::AnswerFromHere(const Writer& write) {
-  return Write(registry().Known(), write).ok();
+Task<absl::StatusOr<SchemaTable>> GlueCall::Read() const {
+  co_return co_await registry_.Read(context_);
 }
 
-absl::Status GlueCall::Write(const SchemaTable& table, const Writer& write) {
-  MessageWriter writer(aws_->format());
-  writer.BeginMap();
-  RETURN_IF_ERROR(write(table, *this, &writer));
-  writer.EndMap();
-  aws_->Respond(absl::Cord(writer.Take()));
-  return absl::OkStatus();
+Task<absl::StatusOr<SchemaTable>> GlueCall::Change(
+    SchemaRegistry::Planner planner) const {
+  co_return co_await registry_.Change(std::move(planner), context_);
 }
 
-Done<SchemaTable> GlueCall::EndWith(Writer write) {
-  return [self = shared_from_this(),
-          write = std::move(write)](const absl::StatusOr<SchemaTable>& table) {
-    absl::Status ended = table.status();
-    if (ended.ok()) ended = self->Write(*table, write);
-    if (!ended.ok()) self->Fail(ended);
-  };
+Task<absl::Status> GlueCall::Write(SchemaRegistry::Planner planner) const {
+  const absl::StatusOr<SchemaTable> table = co_await Change(std::move(planner));
+  co_return table.status();
 }
 
-void GlueCall::Answer(Writer write) {
-  registry().Read(kTimeout, EndWith(std::move(write)));
-}
-
-void GlueCall::Change(SchemaRegistry::Planner planner, Writer write) {
-  registry().Change(std::move(planner), kTimeout, EndWith(std::move(write)));
-}
-
-void GlueCall::ChangeCatalog(SchemaRegistry::Planner planner) {
+Task<absl::Status> GlueCall::ChangeCatalog(
+    SchemaRegistry::Planner planner) const {
   const absl::Status supported = broker_->gate().Check(
       "serve Glue databases and tables", kDataCatalogLevel);
   // The gate's own reason would become AlreadyExistsException, which clients
   // take to mean that the database or table is there.
   if (!supported.ok())
-    return Fail(MakeError(ErrorReason::kInvalidArgument, supported.message()));
-  Change(std::move(planner), [](const SchemaTable&, const GlueCall&,
-                                MessageWriter*) { return absl::OkStatus(); });
-}
-
-void GlueCall::Fail(const absl::Status& status) {
-  aws_->Fail(GlueErrorOf(status, aws_->request_id()));
+    co_return MakeError(ErrorReason::kInvalidArgument, supported.message());
+  co_return co_await Write(std::move(planner));
 }
 
 AwsError GlueErrorOf(const absl::Status& status, absl::string_view request_id) {

@@ -1,13 +1,10 @@
 // GlueCall is one call of the schema registry or the Data Catalog: its checked
-// input, and how it ends: with what stands in the table of schemas, perhaps
-// changed before.
+// input, and its access to the table of schemas.
 //
-// Shared by the call's callbacks; the input lives as long as it.
+// Owned by GlueApi::Run.
 #ifndef TRIREME_SERVER_AWS_GLUE_GLUE_CALL_H_
 #define TRIREME_SERVER_AWS_GLUE_GLUE_CALL_H_
 
-#include <functional>
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -18,6 +15,8 @@
 #include "server/aws/protocol/message_view.h"
 #include "server/aws/protocol/message_writer.h"
 #include "server/aws/protocol/shape.h"
+#include "server/base/api/request_context.h"
+#include "server/base/api/task.h"
 #include "server/broker/broker.h"
 #include "server/broker/schema_access.h"
 #include "server/schemas/data_catalog.h"
@@ -25,22 +24,22 @@
 
 namespace trireme {
 
-class GlueCall : public std::enable_shared_from_this<GlueCall> {
+class GlueCall {
  public:
-  // Writes the members of the answer.
-  using Writer = std::function<absl::Status(const SchemaTable&, const GlueCall&,
-                                            MessageWriter*)>;
-
-  // `aws`'s message has passed the operation's shape.
-  GlueCall(std::shared_ptr<AwsCall> aws, Broker* broker);
+  // `aws`'s message has passed the operation's shape, and `aws` must outlive
+  // the call.
+  GlueCall(AwsCall* aws, Broker* broker, const ApiOperation* operation);
 
   MessageView input() const { return MessageView(aws_->message()); }
   const nlohmann::json& message() const { return aws_->message(); }
   const Account& account() const { return broker_->account(); }
   absl::Time now() const;
+  const RequestContext& context() const { return context_; }
+  const SchemaRegistry& registry() const { return registry_; }
+  Router& router() const { return broker_->tables().router(); }
 
   // Whether the call acts on the Data Catalog, and on which part of it. Both
-  // are set by RunIfAllowed.
+  // are set by Authorize.
   bool is_of_catalog() const { return is_of_catalog_; }
   const CatalogName& catalog_name() const { return catalog_name_; }
   // Whether the caller may run this operation on another part of the catalog.
@@ -55,46 +54,38 @@ class GlueCall : public std::enable_shared_from_this<GlueCall> {
   absl::StatusOr<SchemaId> ParseArn(absl::string_view arn) const;
   std::string ArnOf(const SchemaId& id) const;
 
-  // Passes this call to `run` if it is allowed, and ends it otherwise.
-  void RunIfAllowed(const ApiOperation& operation,
-                    void (*run)(const std::shared_ptr<GlueCall>& call));
+  Task<absl::Status> Authorize();
 
-  // With all that was acknowledged before.
-  void Answer(Writer write);
-  // With what this node knows; false when `write` fails by it.
-  bool AnswerFromHere(const Writer& write);
-  // Makes a change first.
-  void Change(SchemaRegistry::Planner planner, Writer write);
-  // Changes the Data Catalog, and responds with an empty message.
-  void ChangeCatalog(SchemaRegistry::Planner planner);
-  void Fail(const absl::Status& status);
+  // The table with all that was acknowledged before.
+  Task<absl::StatusOr<SchemaTable>> Read() const;
+  // The table after the change.
+  Task<absl::StatusOr<SchemaTable>> Change(
+      SchemaRegistry::Planner planner) const;
+  // The same for operations that do not read the table afterwards.
+  Task<absl::Status> Write(SchemaRegistry::Planner planner) const;
+  Task<absl::Status> ChangeCatalog(SchemaRegistry::Planner planner) const;
 
  private:
-  using Run = void (*)(const std::shared_ptr<GlueCall>& call);
-
   RequestValues Values() const;
-  void RunOnCatalog(Run run);
-  absl::Status CheckCatalogCall() const;
   absl::StatusOr<SchemaTarget> Target(ActsOn acts_on) const;
-  SchemaRegistry registry() const { return SchemaRegistry(&broker_->tables()); }
-  // Ends the call, unless `write` has an error.
-  absl::Status Write(const SchemaTable& table, const Writer& write);
-  Done<SchemaTable> EndWith(Writer write);
 
-  const std::shared_ptr<AwsCall> aws_;
+  // Set at construction.
+  AwsCall* const aws_;
   Broker* const broker_;
+  const ApiOperation* const operation_;
+  const RequestContext context_;
+  const SchemaRegistry registry_;
 
-  // Set by RunIfAllowed.
-  const ApiOperation* operation_ = nullptr;
+  // Set by Authorize.
   bool is_of_catalog_ = false;
   CatalogName catalog_name_;
 };
-using GlueCallPtr = std::shared_ptr<GlueCall>;
 
 struct GlueOperation {
   absl::string_view name;
   Shape input;
-  void (*run)(const GlueCallPtr& call);
+  // It writes the members of the response, which an error replaces.
+  Task<absl::Status> (*run)(const GlueCall& call, MessageWriter* writer);
   const ApiOperation* declared = nullptr;  // Set by the GlueApi.
 };
 

@@ -32,29 +32,19 @@ void WritePair(const Pair& pair, const GlueCall& call,
   writer->Key("MetadataValue").String(pair.value);
 }
 
-void ChangeMetadata(const GlueCallPtr& call, bool is_put) {
-  const Pair pair = PairOf(*call->input().Structure("MetadataKeyValue"));
-  call->Change(
-      // The call itself outlives its plan.
-      [pair, is_put,
-       call](const SchemaTable& table) -> absl::StatusOr<TableWrites> {
-        ASSIGN_OR_RETURN(const auto version, FindVersionOf(*call, table));
-        return is_put ? PutMetadata(version, pair.key, pair.value, call->now())
-                      : RemoveMetadata(version, pair.key, pair.value);
-      },
-      [pair](const SchemaTable& table, const GlueCall& self,
-             MessageWriter* writer) -> absl::Status {
-        ASSIGN_OR_RETURN(const auto version, FindVersionOf(self, table));
-        WritePair(pair, self, version, writer);
-        return absl::OkStatus();
-      });
-}
-
-void OnPutMetadata(const GlueCallPtr& call) {
-  ChangeMetadata(call, /*is_put=*/true);
-}
-void OnRemoveMetadata(const GlueCallPtr& call) {
-  ChangeMetadata(call, /*is_put=*/false);
+template <bool kIsPut>
+Task<absl::Status> ChangeMetadata(const GlueCall& call, MessageWriter* writer) {
+  const Pair pair = PairOf(*call.input().Structure("MetadataKeyValue"));
+  const auto plan =
+      [&](const SchemaTable& table) -> absl::StatusOr<TableWrites> {
+    ASSIGN_OR_RETURN(const auto version, FindVersionOf(call, table));
+    return kIsPut ? PutMetadata(version, pair.key, pair.value, call.now())
+                  : RemoveMetadata(version, pair.key, pair.value);
+  };
+  CO_ASSIGN_OR_RETURN(const SchemaTable table, co_await call.Change(plan));
+  CO_ASSIGN_OR_RETURN(const auto version, FindVersionOf(call, table));
+  WritePair(pair, call, version, writer);
+  co_return absl::OkStatus();
 }
 
 void WriteValue(const v1::SchemaMetadataRow& metadata, MessageWriter* writer) {
@@ -62,41 +52,39 @@ void WriteValue(const v1::SchemaMetadataRow& metadata, MessageWriter* writer) {
   writer->Key("CreatedTime").String(GlueTime(metadata.created_ms()));
 }
 
-void OnQueryMetadata(const GlueCallPtr& call) {
-  call->Answer([](const SchemaTable& table, const GlueCall& self,
-                  MessageWriter* writer) -> absl::Status {
-    ASSIGN_OR_RETURN(const auto version, FindVersionOf(self, table));
-    const std::vector<MessageView> wanted =
-        self.input().Structures("MetadataList");
-    std::map<std::string, std::vector<const v1::SchemaMetadataRow*>> by_key;
-    for (const v1::SchemaMetadataRow& metadata : version.row.metadata()) {
-      const bool fits =
-          wanted.empty() ||
-          std::any_of(
-              wanted.begin(), wanted.end(), [&](const MessageView& one) {
-                const Pair pair = PairOf(one);
-                return (pair.key.empty() || pair.key == metadata.key()) &&
-                       (pair.value.empty() || pair.value == metadata.value());
-              });
-      if (fits) by_key[metadata.key()].push_back(&metadata);
-    }
-    writer->Key("SchemaVersionId").String(version.row.id());
-    writer->Key("MetadataInfoMap").BeginMap();
-    for (const auto& [key, values] : by_key) {
-      writer->Key(key).BeginMap();
-      WriteValue(*values.back(), writer);
-      writer->Key("OtherMetadataValueList").BeginList();
-      for (size_t i = 0; i + 1 < values.size(); ++i) {
-        writer->BeginMap();
-        WriteValue(*values[i], writer);
-        writer->EndMap();
-      }
-      writer->EndList();
+Task<absl::Status> OnQueryMetadata(const GlueCall& call,
+                                   MessageWriter* writer) {
+  CO_ASSIGN_OR_RETURN(const SchemaTable table, co_await call.Read());
+  CO_ASSIGN_OR_RETURN(const auto version, FindVersionOf(call, table));
+  const std::vector<MessageView> wanted =
+      call.input().Structures("MetadataList");
+  std::map<std::string, std::vector<const v1::SchemaMetadataRow*>> by_key;
+  for (const v1::SchemaMetadataRow& metadata : version.row.metadata()) {
+    const bool fits =
+        wanted.empty() ||
+        std::any_of(wanted.begin(), wanted.end(), [&](const MessageView& one) {
+          const Pair pair = PairOf(one);
+          return (pair.key.empty() || pair.key == metadata.key()) &&
+                 (pair.value.empty() || pair.value == metadata.value());
+        });
+    if (fits) by_key[metadata.key()].push_back(&metadata);
+  }
+  writer->Key("SchemaVersionId").String(version.row.id());
+  writer->Key("MetadataInfoMap").BeginMap();
+  for (const auto& [key, values] : by_key) {
+    writer->Key(key).BeginMap();
+    WriteValue(*values.back(), writer);
+    writer->Key("OtherMetadataValueList").BeginList();
+    for (size_t i = 0; i + 1 < values.size(); ++i) {
+      writer->BeginMap();
+      WriteValue(*values[i], writer);
       writer->EndMap();
     }
+    writer->EndList();
     writer->EndMap();
-    return absl::OkStatus();
-  });
+  }
+  writer->EndMap();
+  co_return absl::OkStatus();
 }
 
 Shape PairShape() {
@@ -116,10 +104,10 @@ Shape OfVersion(std::vector<ShapeMember> members) {
 std::vector<GlueOperation> MetadataOperations() {
   return {{"PutSchemaVersionMetadata",
            OfVersion({{"MetadataKeyValue", PairShape().Required()}}),
-           OnPutMetadata},
+           ChangeMetadata</*kIsPut=*/true>},
           {"RemoveSchemaVersionMetadata",
            OfVersion({{"MetadataKeyValue", PairShape().Required()}}),
-           OnRemoveMetadata},
+           ChangeMetadata</*kIsPut=*/false>},
           {"QuerySchemaVersionMetadata",
            OfVersion({{"MetadataList", List(PairShape())},
                       {"MaxResults", Integer().Range(1, 50)},

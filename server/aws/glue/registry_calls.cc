@@ -1,9 +1,7 @@
 // CreateRegistry, GetRegistry, ListRegistries, UpdateRegistry, DeleteRegistry
-#include <utility>
 
 #include "server/aws/glue/glue_operations.h"
 #include "storage/base/errors.h"
-#include "storage/base/status_macros.h"
 
 namespace trireme {
 namespace {
@@ -24,79 +22,68 @@ void WriteRegistry(const GlueCall& call,
   writer->Key("UpdatedTime").String(GlueTime(registry.row.updated_ms()));
 }
 
-void OnCreateRegistry(const GlueCallPtr& call) {
-  const MessageView in = call->input();
+Task<absl::Status> OnCreateRegistry(const GlueCall& call,
+                                    MessageWriter* writer) {
+  const MessageView in = call.input();
   const std::string name(in.String("RegistryName"));
   const std::string description(in.String("Description"));
   const auto tags = in.StringMap<SchemaTags>("Tags");
-  call->Change(
-      [=, now = call->now()](const SchemaTable& table) {
-        return CreateRegistry(table, name, description, tags, now);
-      },
-      [=](const SchemaTable&, const GlueCall& self, MessageWriter* writer) {
-        WriteName(self, name, writer);
-        writer->Key("Description").String(description);
-        writer->Key("Tags").BeginMap();
-        for (const auto& [key, value] : tags) writer->Key(key).String(value);
-        writer->EndMap();
-        return absl::OkStatus();
-      });
+  const auto plan = [&, now = call.now()](const SchemaTable& table) {
+    return CreateRegistry(table, name, description, tags, now);
+  };
+  CO_RETURN_IF_ERROR(co_await call.Write(plan));
+  WriteName(call, name, writer);
+  writer->Key("Description").String(description);
+  writer->Key("Tags").BeginMap();
+  for (const auto& [key, value] : tags) writer->Key(key).String(value);
+  writer->EndMap();
+  co_return absl::OkStatus();
 }
 
-void OnGetRegistry(const GlueCallPtr& call) {
-  call->Answer([](const SchemaTable& table, const GlueCall& self,
-                  MessageWriter* writer) -> absl::Status {
-    ASSIGN_OR_RETURN(const std::string name, self.Registry());
-    const auto found = table.Get<v1::SchemaRegistryRow>(RegistryKey(name));
-    if (!found.exists()) {
-      return MakeError(
-          ErrorReason::kResourceNotFound,
-          absl::StrCat("Registry is not found. RegistryName: ", name));
-    }
-    WriteRegistry(self, found, writer);
-    return absl::OkStatus();
-  });
+Task<absl::Status> OnGetRegistry(const GlueCall& call, MessageWriter* writer) {
+  CO_ASSIGN_OR_RETURN(const SchemaTable table, co_await call.Read());
+  CO_ASSIGN_OR_RETURN(const std::string name, call.Registry());
+  const auto found = table.Get<v1::SchemaRegistryRow>(RegistryKey(name));
+  if (!found.exists()) {
+    co_return MakeError(
+        ErrorReason::kResourceNotFound,
+        absl::StrCat("Registry is not found. RegistryName: ", name));
+  }
+  WriteRegistry(call, found, writer);
+  co_return absl::OkStatus();
 }
 
-void OnListRegistries(const GlueCallPtr& call) {
-  call->Answer([](const SchemaTable& table, const GlueCall& self,
-                  MessageWriter* writer) {
-    WritePage<v1::SchemaRegistryRow>(
-        table, self, RegistryKey(""), "Registries", writer,
-        [&](const auto& row) { WriteRegistry(self, row, writer); });
-    return absl::OkStatus();
-  });
+Task<absl::Status> OnListRegistries(const GlueCall& call,
+                                    MessageWriter* writer) {
+  CO_ASSIGN_OR_RETURN(const SchemaTable table, co_await call.Read());
+  WritePage<v1::SchemaRegistryRow>(
+      table, call, RegistryKey(""), "Registries", writer,
+      [&](const auto& row) { WriteRegistry(call, row, writer); });
+  co_return absl::OkStatus();
 }
 
-void OnUpdateRegistry(const GlueCallPtr& call) {
-  const absl::StatusOr<std::string> name = call->Registry();
-  if (!name.ok()) return call->Fail(name.status());
-  call->Change(
-      [name = *name, now = call->now(),
-       description = std::string(call->input().String("Description"))](
-          const SchemaTable& table) {
-        return UpdateRegistry(table, name, description, now);
-      },
-      [name = *name](const SchemaTable&, const GlueCall& self,
-                     MessageWriter* writer) {
-        WriteName(self, name, writer);
-        return absl::OkStatus();
-      });
+Task<absl::Status> OnUpdateRegistry(const GlueCall& call,
+                                    MessageWriter* writer) {
+  CO_ASSIGN_OR_RETURN(const std::string name, call.Registry());
+  const std::string description(call.input().String("Description"));
+  const auto plan = [&, now = call.now()](const SchemaTable& table) {
+    return UpdateRegistry(table, name, description, now);
+  };
+  CO_RETURN_IF_ERROR(co_await call.Write(plan));
+  WriteName(call, name, writer);
+  co_return absl::OkStatus();
 }
 
-void OnDeleteRegistry(const GlueCallPtr& call) {
-  const absl::StatusOr<std::string> name = call->Registry();
-  if (!name.ok()) return call->Fail(name.status());
-  call->Change(
-      [name = *name](const SchemaTable& table) {
-        return DeleteRegistry(table, name);
-      },
-      [name = *name](const SchemaTable&, const GlueCall& self,
-                     MessageWriter* writer) {
-        WriteName(self, name, writer);
-        writer->Key("Status").String("DELETING");
-        return absl::OkStatus();
-      });
+Task<absl::Status> OnDeleteRegistry(const GlueCall& call,
+                                    MessageWriter* writer) {
+  CO_ASSIGN_OR_RETURN(const std::string name, call.Registry());
+  const auto plan = [&](const SchemaTable& table) {
+    return DeleteRegistry(table, name);
+  };
+  CO_RETURN_IF_ERROR(co_await call.Write(plan));
+  WriteName(call, name, writer);
+  writer->Key("Status").String("DELETING");
+  co_return absl::OkStatus();
 }
 
 }  // namespace

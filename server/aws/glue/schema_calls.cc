@@ -1,5 +1,4 @@
 // CreateSchema, GetSchema, ListSchemas, UpdateSchema, DeleteSchema
-#include <utility>
 
 #include "server/aws/glue/glue_operations.h"
 #include "server/base/api/request_id.h"
@@ -36,11 +35,9 @@ void WriteTimes(const v1::SchemaRow& row, MessageWriter* writer) {
   writer->Key("UpdatedTime").String(GlueTime(row.updated_ms()));
 }
 
-void OnCreateSchema(const GlueCallPtr& call) {
-  const MessageView in = call->input();
-  const absl::StatusOr<SchemaId> named = call->Schema();
-  if (!named.ok()) return call->Fail(named.status());
-  const SchemaId& id = *named;
+Task<absl::Status> OnCreateSchema(const GlueCall& call, MessageWriter* writer) {
+  const MessageView in = call.input();
+  CO_ASSIGN_OR_RETURN(const SchemaId id, call.Schema());
   v1::SchemaRow row;
   row.set_data_format(std::string(in.String("DataFormat")));
   row.set_compatibility(in.Has("Compatibility")
@@ -51,71 +48,53 @@ void OnCreateSchema(const GlueCallPtr& call) {
     (*row.mutable_tags())[key] = value;
   const NewVersion first{std::string(RequestId::Random().text()),
                          std::string(in.String("SchemaDefinition")),
-                         call->now()};
-  call->Change(
-      [=](const SchemaTable& table) {
-        return CreateSchema(table, id, row, first);
-      },
-      [=](const SchemaTable& table, const GlueCall& self,
-          MessageWriter* writer) -> absl::Status {
-        ASSIGN_OR_RETURN(const auto schema, table.FindSchema(id));
-        WriteSchema(self, id, schema.row, writer);
-        writer->Key("Tags").BeginMap();
-        for (const auto& [key, value] : schema.row.tags())
-          writer->Key(key).String(value);
-        writer->EndMap();
-        if (first.definition.empty()) return absl::OkStatus();
-        writer->Key("SchemaVersionId").String(first.version_id);
-        writer->Key("SchemaVersionStatus").String("AVAILABLE");
-        return absl::OkStatus();
-      });
-}
-
-void OnGetSchema(const GlueCallPtr& call) {
-  call->Answer([](const SchemaTable& table, const GlueCall& self,
-                  MessageWriter* writer) -> absl::Status {
-    ASSIGN_OR_RETURN(const SchemaId id, self.Schema());
-    ASSIGN_OR_RETURN(const auto schema, table.FindSchema(id));
-    WriteSchema(self, id, schema.row, writer);
-    WriteTimes(schema.row, writer);
-    return absl::OkStatus();
-  });
-}
-
-void OnListSchemas(const GlueCallPtr& call) {
-  call->Answer([](const SchemaTable& table, const GlueCall& self,
-                  MessageWriter* writer) -> absl::Status {
-    // Of one registry, or of all.
-    std::string registry;
-    if (self.input().Has("RegistryId")) {
-      ASSIGN_OR_RETURN(registry, self.Registry());
-    }
-    WritePage<v1::SchemaRow>(
-        table, self, SchemaPrefix(registry), "Schemas", writer,
-        [&](const auto& schema) {
-          WriteId(self, IdOfSchema(schema.key), writer);
-          writer->Key("Description").String(schema.row.description());
-          writer->Key("SchemaStatus").String("AVAILABLE");
-          WriteTimes(schema.row, writer);
-        });
-    return absl::OkStatus();
-  });
-}
-
-// Ends a call that changed the schema.
-GlueCall::Writer NameIt(const SchemaId& id, absl::string_view status) {
-  return [id, status](const SchemaTable&, const GlueCall& self,
-                      MessageWriter* writer) {
-    WriteId(self, id, writer);
-    if (!status.empty()) writer->Key("Status").String(status);
-    return absl::OkStatus();
+                         call.now()};
+  const auto plan = [&](const SchemaTable& table) {
+    return CreateSchema(table, id, row, first);
   };
+  CO_ASSIGN_OR_RETURN(const SchemaTable table, co_await call.Change(plan));
+  CO_ASSIGN_OR_RETURN(const auto schema, table.FindSchema(id));
+  WriteSchema(call, id, schema.row, writer);
+  writer->Key("Tags").BeginMap();
+  for (const auto& [key, value] : schema.row.tags())
+    writer->Key(key).String(value);
+  writer->EndMap();
+  if (first.definition.empty()) co_return absl::OkStatus();
+  writer->Key("SchemaVersionId").String(first.version_id);
+  writer->Key("SchemaVersionStatus").String("AVAILABLE");
+  co_return absl::OkStatus();
 }
 
-void OnUpdateSchema(const GlueCallPtr& call) {
-  const absl::StatusOr<SchemaId> id = call->Schema();
-  if (!id.ok()) return call->Fail(id.status());
-  const MessageView in = call->input();
+Task<absl::Status> OnGetSchema(const GlueCall& call, MessageWriter* writer) {
+  CO_ASSIGN_OR_RETURN(const SchemaTable table, co_await call.Read());
+  CO_ASSIGN_OR_RETURN(const SchemaId id, call.Schema());
+  CO_ASSIGN_OR_RETURN(const auto schema, table.FindSchema(id));
+  WriteSchema(call, id, schema.row, writer);
+  WriteTimes(schema.row, writer);
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> OnListSchemas(const GlueCall& call, MessageWriter* writer) {
+  CO_ASSIGN_OR_RETURN(const SchemaTable table, co_await call.Read());
+  // Of one registry, or of all.
+  std::string registry;
+  if (call.input().Has("RegistryId")) {
+    CO_ASSIGN_OR_RETURN(registry, call.Registry());
+  }
+  WritePage<v1::SchemaRow>(
+      table, call, SchemaPrefix(registry), "Schemas", writer,
+      [&](const auto& schema) {
+        WriteId(call, IdOfSchema(schema.key), writer);
+        writer->Key("Description").String(schema.row.description());
+        writer->Key("SchemaStatus").String("AVAILABLE");
+        WriteTimes(schema.row, writer);
+      });
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> OnUpdateSchema(const GlueCall& call, MessageWriter* writer) {
+  CO_ASSIGN_OR_RETURN(const SchemaId id, call.Schema());
+  const MessageView in = call.input();
   SchemaUpdate update;
   if (in.Has("Description"))
     update.description.emplace(in.String("Description"));
@@ -125,25 +104,29 @@ void OnUpdateSchema(const GlueCallPtr& call) {
   const bool is_latest = number && number->Boolean("LatestVersion");
   if (number && number->Has("VersionNumber"))
     update.checkpoint = *number->Integer("VersionNumber");
-  call->Change(
-      [id = *id, update, is_latest, now = call->now()](
+  const auto plan =
+      [&, now = call.now()](
           const SchemaTable& table) -> absl::StatusOr<TableWrites> {
-        SchemaUpdate wanted = update;
-        if (is_latest) {
-          ASSIGN_OR_RETURN(const auto schema, table.FindSchema(id));
-          wanted.checkpoint = schema.row.latest_version();
-        }
-        return UpdateSchema(table, id, wanted, now);
-      },
-      NameIt(*id, ""));
+    if (is_latest) {
+      ASSIGN_OR_RETURN(const auto schema, table.FindSchema(id));
+      update.checkpoint = schema.row.latest_version();
+    }
+    return UpdateSchema(table, id, update, now);
+  };
+  CO_RETURN_IF_ERROR(co_await call.Write(plan));
+  WriteId(call, id, writer);
+  co_return absl::OkStatus();
 }
 
-void OnDeleteSchema(const GlueCallPtr& call) {
-  const absl::StatusOr<SchemaId> id = call->Schema();
-  if (!id.ok()) return call->Fail(id.status());
-  call->Change(
-      [id = *id](const SchemaTable& table) { return DeleteSchema(table, id); },
-      NameIt(*id, "DELETING"));
+Task<absl::Status> OnDeleteSchema(const GlueCall& call, MessageWriter* writer) {
+  CO_ASSIGN_OR_RETURN(const SchemaId id, call.Schema());
+  const auto plan = [&](const SchemaTable& table) {
+    return DeleteSchema(table, id);
+  };
+  CO_RETURN_IF_ERROR(co_await call.Write(plan));
+  WriteId(call, id, writer);
+  writer->Key("Status").String("DELETING");
+  co_return absl::OkStatus();
 }
 
 Shape CompatibilityShape() { return String().OneOf(kCompatibilityModes); }

@@ -20,52 +20,47 @@ absl::Status WriteDatabaseTags(const SchemaTable& rows, const GlueCall& call,
   return absl::OkStatus();
 }
 
-void OnGetTags(const GlueCallPtr& call) {
-  if (call->is_of_catalog()) return call->Answer(WriteDatabaseTags);
-  call->Answer([](const SchemaTable& table, const GlueCall& self,
-                  MessageWriter* writer) -> absl::Status {
-    ASSIGN_OR_RETURN(const SchemaId id,
-                     self.ParseArn(self.input().String("ResourceArn")));
-    const auto registry =
-        table.Get<v1::SchemaRegistryRow>(RegistryKey(id.registry));
-    const auto schema = table.Get<v1::SchemaRow>(SchemaKey(id));
-    if (!registry.exists() || (!id.name.empty() && !schema.exists())) {
-      return MakeError(
-          ErrorReason::kResourceNotFound,
-          "the registry or schema that ResourceArn names does not exist");
-    }
-    writer->Key("Tags").BeginMap();
-    for (const auto& [key, value] :
-         id.name.empty() ? registry.row.tags() : schema.row.tags())
-      writer->Key(key).String(value);
-    writer->EndMap();
-    return absl::OkStatus();
-  });
+Task<absl::Status> OnGetTags(const GlueCall& call, MessageWriter* writer) {
+  CO_ASSIGN_OR_RETURN(const SchemaTable table, co_await call.Read());
+  if (call.is_of_catalog()) co_return WriteDatabaseTags(table, call, writer);
+  CO_ASSIGN_OR_RETURN(const SchemaId id,
+                      call.ParseArn(call.input().String("ResourceArn")));
+  const auto registry =
+      table.Get<v1::SchemaRegistryRow>(RegistryKey(id.registry));
+  const auto schema = table.Get<v1::SchemaRow>(SchemaKey(id));
+  if (!registry.exists() || (!id.name.empty() && !schema.exists())) {
+    co_return MakeError(
+        ErrorReason::kResourceNotFound,
+        "the registry or schema that ResourceArn names does not exist");
+  }
+  writer->Key("Tags").BeginMap();
+  for (const auto& [key, value] :
+       id.name.empty() ? registry.row.tags() : schema.row.tags())
+    writer->Key(key).String(value);
+  writer->EndMap();
+  co_return absl::OkStatus();
 }
 
-void OnChangeTags(const GlueCallPtr& call) {
-  const MessageView in = call->input();
+Task<absl::Status> OnChangeTags(const GlueCall& call,
+                                MessageWriter* /*writer*/) {
+  const MessageView in = call.input();
+  const auto put = in.StringMap<SchemaTags>("TagsToAdd");
   std::vector<std::string> removed;
   for (const absl::string_view key : in.Strings("TagsToRemove"))
     removed.emplace_back(key);
-  if (call->is_of_catalog()) {
-    return call->ChangeCatalog(
-        [name = call->catalog_name().database,
-         put = in.StringMap<SchemaTags>("TagsToAdd"),
-         removed = std::move(removed)](const SchemaTable& rows) {
-          return ChangeDatabaseTags(rows, name, put, removed);
-        });
+  if (call.is_of_catalog()) {
+    const auto plan = [&](const SchemaTable& rows) {
+      return ChangeDatabaseTags(rows, call.catalog_name().database, put,
+                                removed);
+    };
+    co_return co_await call.ChangeCatalog(plan);
   }
-  const absl::StatusOr<SchemaId> id = call->ParseArn(in.String("ResourceArn"));
-  if (!id.ok()) return call->Fail(id.status());
-  call->Change(
-      [id = *id, put = in.StringMap<SchemaTags>("TagsToAdd"),
-       removed = std::move(removed)](const SchemaTable& table) {
-        return ChangeTags(table, id, put, removed);
-      },
-      [](const SchemaTable&, const GlueCall&, MessageWriter*) {
-        return absl::OkStatus();
-      });
+  CO_ASSIGN_OR_RETURN(const SchemaId id,
+                      call.ParseArn(in.String("ResourceArn")));
+  const auto plan = [&](const SchemaTable& table) {
+    return ChangeTags(table, id, put, removed);
+  };
+  co_return co_await call.Write(plan);
 }
 
 }  // namespace

@@ -1,13 +1,13 @@
 // RegisterSchemaVersion, GetSchemaVersion, GetSchemaByDefinition,
 // ListSchemaVersions, DeleteSchemaVersions, CheckSchemaVersionValidity
-#include <memory>
-#include <utility>
+#include <optional>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "server/aws/glue/glue_operations.h"
 #include "server/base/api/request_id.h"
+#include "server/base/api/router.h"
 #include "server/schemas/schema_format.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
@@ -27,29 +27,26 @@ void WriteVersion(const GlueCall& call, const VersionRow& version,
   writer->Key("CreatedTime").String(GlueTime(version.row.created_ms()));
 }
 
-void OnRegisterVersion(const GlueCallPtr& call) {
-  const absl::StatusOr<SchemaId> id = call->Schema();
-  if (!id.ok()) return call->Fail(id.status());
-  const NewVersion version{
-      std::string(RequestId::Random().text()),
-      std::string(call->input().String("SchemaDefinition")), call->now()};
-  call->Change(
-      [id = *id, version](const SchemaTable& table) {
-        return RegisterVersion(table, id, version);
-      },
-      [id = *id, definition = version.definition](
-          const SchemaTable& table, const GlueCall&,
-          MessageWriter* writer) -> absl::Status {
-        // It may have been there before.
-        ASSIGN_OR_RETURN(const auto found,
-                         table.FindDefinition(id, definition));
-        writer->Key("SchemaVersionId").String(found.row.id());
-        writer->Key("VersionNumber").Integer(PlaceOfVersion(found.key).number);
-        writer->Key("Status").String("AVAILABLE");
-        return absl::OkStatus();
-      });
+Task<absl::Status> OnRegisterVersion(const GlueCall& call,
+                                     MessageWriter* writer) {
+  CO_ASSIGN_OR_RETURN(const SchemaId id, call.Schema());
+  const NewVersion version{std::string(RequestId::Random().text()),
+                           std::string(call.input().String("SchemaDefinition")),
+                           call.now()};
+  const auto plan = [&](const SchemaTable& table) {
+    return RegisterVersion(table, id, version);
+  };
+  CO_ASSIGN_OR_RETURN(const SchemaTable table, co_await call.Change(plan));
+  // It may have been there before.
+  CO_ASSIGN_OR_RETURN(const auto found,
+                      table.FindDefinition(id, version.definition));
+  writer->Key("SchemaVersionId").String(found.row.id());
+  writer->Key("VersionNumber").Integer(PlaceOfVersion(found.key).number);
+  writer->Key("Status").String("AVAILABLE");
+  co_return absl::OkStatus();
 }
 
+// It writes nothing if it fails.
 absl::Status WriteFound(const SchemaTable& table, const GlueCall& call,
                         MessageWriter* writer) {
   ASSIGN_OR_RETURN(const VersionRow version, FindVersionOf(call, table));
@@ -61,91 +58,93 @@ absl::Status WriteFound(const SchemaTable& table, const GlueCall& call,
   return absl::OkStatus();
 }
 
-void OnGetVersion(const GlueCallPtr& call) {
-  // What an id means never changes: readers of records ask for nothing else.
-  const bool is_by_id = call->input().Has("SchemaVersionId");
-  if (!is_by_id || !call->AnswerFromHere(WriteFound)) call->Answer(WriteFound);
+Task<absl::Status> OnGetVersion(const GlueCall& call, MessageWriter* writer) {
+  const auto write = [&] {
+    return WriteFound(call.registry().Known(), call, writer);
+  };
+  const auto local = [&]() -> std::optional<absl::Status> {
+    // What an id means never changes: readers of records ask for nothing else.
+    if (call.input().Has("SchemaVersionId") && write().ok())
+      return absl::OkStatus();
+    return std::nullopt;
+  };
+  co_return co_await call.router().LocalOrFresh(local, write, call.context());
 }
 
-void OnGetByDefinition(const GlueCallPtr& call) {
-  call->Answer([](const SchemaTable& table, const GlueCall& self,
-                  MessageWriter* writer) -> absl::Status {
-    ASSIGN_OR_RETURN(const SchemaId id, self.Schema());
-    ASSIGN_OR_RETURN(
-        const VersionRow version,
-        table.FindDefinition(id, self.input().String("SchemaDefinition")));
-    ASSIGN_OR_RETURN(const auto schema, table.FindSchema(id));
-    writer->Key("SchemaVersionId").String(version.row.id());
-    writer->Key("SchemaArn").String(self.ArnOf(id));
-    writer->Key("DataFormat").String(schema.row.data_format());
-    writer->Key("Status").String("AVAILABLE");
-    writer->Key("CreatedTime").String(GlueTime(version.row.created_ms()));
-    return absl::OkStatus();
-  });
+Task<absl::Status> OnGetByDefinition(const GlueCall& call,
+                                     MessageWriter* writer) {
+  CO_ASSIGN_OR_RETURN(const SchemaTable table, co_await call.Read());
+  CO_ASSIGN_OR_RETURN(const SchemaId id, call.Schema());
+  CO_ASSIGN_OR_RETURN(
+      const VersionRow version,
+      table.FindDefinition(id, call.input().String("SchemaDefinition")));
+  CO_ASSIGN_OR_RETURN(const auto schema, table.FindSchema(id));
+  writer->Key("SchemaVersionId").String(version.row.id());
+  writer->Key("SchemaArn").String(call.ArnOf(id));
+  writer->Key("DataFormat").String(schema.row.data_format());
+  writer->Key("Status").String("AVAILABLE");
+  writer->Key("CreatedTime").String(GlueTime(version.row.created_ms()));
+  co_return absl::OkStatus();
 }
 
-void OnListVersions(const GlueCallPtr& call) {
-  call->Answer([](const SchemaTable& table, const GlueCall& self,
-                  MessageWriter* writer) -> absl::Status {
-    ASSIGN_OR_RETURN(const SchemaId id, self.Schema());
-    RETURN_IF_ERROR(table.FindSchema(id).status());
-    WritePage<v1::SchemaVersionRow>(
-        table, self, VersionPrefix(id), "Schemas", writer,
-        [&](const VersionRow& row) { WriteVersion(self, row, writer); });
-    return absl::OkStatus();
-  });
+Task<absl::Status> OnListVersions(const GlueCall& call, MessageWriter* writer) {
+  CO_ASSIGN_OR_RETURN(const SchemaTable table, co_await call.Read());
+  CO_ASSIGN_OR_RETURN(const SchemaId id, call.Schema());
+  CO_RETURN_IF_ERROR(table.FindSchema(id).status());
+  WritePage<v1::SchemaVersionRow>(
+      table, call, VersionPrefix(id), "Schemas", writer,
+      [&](const VersionRow& row) { WriteVersion(call, row, writer); });
+  co_return absl::OkStatus();
 }
 
-void OnDeleteVersions(const GlueCallPtr& call) {
-  const absl::StatusOr<SchemaId> id = call->Schema();
-  if (!id.ok()) return call->Fail(id.status());
+Task<absl::Status> OnDeleteVersions(const GlueCall& call,
+                                    MessageWriter* writer) {
+  CO_ASSIGN_OR_RETURN(const SchemaId id, call.Schema());
   // "3" or "3-7"
-  const absl::string_view versions = call->input().String("Versions");
+  const absl::string_view versions = call.input().String("Versions");
   const std::vector<std::string> ends = absl::StrSplit(versions, '-');
   uint32_t first = 0;
   uint32_t last = 0;
   if (ends.size() > 2 || !absl::SimpleAtoi(ends.front(), &first) ||
       !absl::SimpleAtoi(ends.back(), &last) || first == 0) {
-    return call->Fail(
-        MakeError(ErrorReason::kInvalidArgument,
-                  absl::StrCat("Versions is '", versions,
-                               "'; it must be a version number such as 3, or a "
-                               "range such as 3-7")));
+    co_return MakeError(
+        ErrorReason::kInvalidArgument,
+        absl::StrCat("Versions is '", versions,
+                     "'; it must be a version number such as 3, or a "
+                     "range such as 3-7"));
   }
-  const auto missing = std::make_shared<std::vector<uint32_t>>();
-  call->Change(
-      [id = *id, first, last, missing](const SchemaTable& table) {
-        return DeleteVersions(table, id, first, last, missing.get());
-      },
-      [missing](const SchemaTable&, const GlueCall&, MessageWriter* writer) {
-        writer->Key("SchemaVersionErrors").BeginList();
-        for (const uint32_t number : *missing) {
-          writer->BeginMap();
-          writer->Key("VersionNumber").Integer(number);
-          writer->Key("ErrorDetails").BeginMap();
-          writer->Key("ErrorCode").String("EntityNotFoundException");
-          writer->Key("ErrorMessage")
-              .String(
-                  "the version does not exist, or it is the checkpoint, which "
-                  "cannot be deleted");
-          writer->EndMap();
-          writer->EndMap();
-        }
-        writer->EndList();
-        return absl::OkStatus();
-      });
+  std::vector<uint32_t> missing;
+  const auto plan = [&](const SchemaTable& table) {
+    return DeleteVersions(table, id, first, last, &missing);
+  };
+  CO_RETURN_IF_ERROR(co_await call.Write(plan));
+  writer->Key("SchemaVersionErrors").BeginList();
+  for (const uint32_t number : missing) {
+    writer->BeginMap();
+    writer->Key("VersionNumber").Integer(number);
+    writer->Key("ErrorDetails").BeginMap();
+    writer->Key("ErrorCode").String("EntityNotFoundException");
+    writer->Key("ErrorMessage")
+        .String(
+            "the version does not exist, or it is the checkpoint, which "
+            "cannot be deleted");
+    writer->EndMap();
+    writer->EndMap();
+  }
+  writer->EndList();
+  co_return absl::OkStatus();
 }
 
-void OnCheckValidity(const GlueCallPtr& call) {
-  call->Answer([](const SchemaTable&, const GlueCall& self,
-                  MessageWriter* writer) {
-    const MessageView in = self.input();
-    const absl::Status valid = SchemaFormatNamed(in.String("DataFormat"))
-                                   ->Validate(in.String("SchemaDefinition"));
-    writer->Key("Valid").Boolean(valid.ok());
-    if (!valid.ok()) writer->Key("Error").String(valid.message());
-    return absl::OkStatus();
-  });
+Task<absl::Status> OnCheckValidity(const GlueCall& call,
+                                   MessageWriter* writer) {
+  // The validation then runs on the pool, not on the connection's thread.
+  CO_RETURN_IF_ERROR(co_await call.router().Refresh(call.context()));
+  const MessageView in = call.input();
+  const absl::Status valid = SchemaFormatNamed(in.String("DataFormat"))
+                                 ->Validate(in.String("SchemaDefinition"));
+  writer->Key("Valid").Boolean(valid.ok());
+  if (!valid.ok()) writer->Key("Error").String(valid.message());
+  co_return absl::OkStatus();
 }
 
 }  // namespace

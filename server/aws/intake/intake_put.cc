@@ -9,6 +9,7 @@
 #include "server/aws/intake/intake_answer.h"
 #include "server/aws/kinesis/call_timeout.h"
 #include "server/aws/kinesis/descriptions.h"
+#include "server/aws/protocol/connection_thread.h"
 #include "server/aws/protocol/message_writer.h"
 #include "server/aws/protocol/request_id.h"
 #include "server/base/limits/limits.h"
@@ -43,38 +44,45 @@ IntakePut::IntakePut(std::shared_ptr<HttpExchange> exchange, Broker* broker,
   random_keys_.reserve(std::min(data().size(), kPutRecordsMax));
 }
 
-void IntakePut::Start() {
+Task<absl::Status> IntakePut::Run() {
+  CO_RETURN_IF_ERROR(co_await CheckLargest());
+  do {
+    PutRecordsRequest request = NextRequest();
+    const size_t count = request.records.size();
+    absl::StatusOr<PutRecordsResponse> put = co_await Put(std::move(request));
+    if (put.ok()) {
+      AddResults(std::move(put->records));
+    } else if (results_.empty()) {
+      co_return put.status();
+    } else {
+      AddResults(std::vector<PutResult>(count, Failure(put.status())));
+    }
+  } while (results_.size() < data().size());
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> IntakePut::CheckLargest() {
   size_t largest = 0;
   for (size_t i = 1; i < data().size(); ++i) {
     if (BytesOf(i) > BytesOf(largest)) largest = i;
   }
   // A single request is checked as a whole.
-  if (data().size() > 1 && BytesOf(largest) > kDataBytesOfAnyStream) {
-    return CheckLargest(largest);
-  }
-  PutNext();
-}
-
-void IntakePut::CheckLargest(size_t record) {
+  if (data().size() <= 1 || BytesOf(largest) <= kDataBytesOfAnyStream)
+    co_return absl::OkStatus();
   PutRecordsRequest request;
   request.dry_run = true;
-  AddTo(&request, record);
-  Put(request, [this, record](const absl::StatusOr<PutRecordsResponse>& put) {
-    const absl::Status& status = put.status();
-    const ErrorReason reason = ReasonOf(status);
-    if (reason == ErrorReason::kDryRunOperation) return PutNext();
-    if (reason != ErrorReason::kInvalidArgument) {
-      return RefuseIntake(*exchange_, ToAwsError(status));
-    }
-    RefuseIntake(*exchange_,
-                 ToAwsError(MakeError(
-                     reason, absl::StrCat("nothing was written: record ",
-                                          record + 1, " of ", data().size(),
-                                          ": ", status.message()))));
-  });
+  AddTo(&request, largest);
+  const absl::StatusOr<PutRecordsResponse> put =
+      co_await Put(std::move(request));
+  const ErrorReason reason = ReasonOf(put.status());
+  if (reason == ErrorReason::kDryRunOperation) co_return absl::OkStatus();
+  if (reason != ErrorReason::kInvalidArgument) co_return put.status();
+  co_return MakeError(
+      reason, absl::StrCat("nothing was written: record ", largest + 1, " of ",
+                           data().size(), ": ", put.status().message()));
 }
 
-void IntakePut::PutNext() {
+PutRecordsRequest IntakePut::NextRequest() {
   PutRecordsRequest request;
   uint64_t bytes = 0;
   for (size_t i = results_.size();
@@ -87,25 +95,19 @@ void IntakePut::PutNext() {
       break;
     }
   }
-  Put(request, [this, count = request.records.size()](
-                   absl::StatusOr<PutRecordsResponse> put) {
-    OnPut(count, std::move(put));
-  });
+  return request;
 }
 
-void IntakePut::Put(const PutRecordsRequest& request,
-                    Done<PutRecordsResponse> done) {
-  broker_->puts().PutRecords(
-      request, kKinesisCallTimeout,
-      [self = shared_from_this(),
-       done = std::move(done)](absl::StatusOr<PutRecordsResponse> put) mutable {
-        // What encodes must not hold the Broker's threads up.
-        self->exchange_->Post(
-            [self, done = std::move(done), put = std::move(put)]() mutable {
-              self->random_keys_.clear();
-              done(std::move(put));
-            });
-      });
+Task<absl::StatusOr<PutRecordsResponse>> IntakePut::Put(
+    PutRecordsRequest request) {
+  const RequestContext context(broker_->clock(), kKinesisCallTimeout,
+                               records_.caller);
+  absl::StatusOr<PutRecordsResponse> put =
+      co_await broker_->puts().PutRecords(std::move(request), context);
+  // What encodes must not hold the Broker's threads up.
+  co_await EnterConnectionThread(exchange_);
+  random_keys_.clear();
+  co_return std::move(put);
 }
 
 void IntakePut::AddTo(PutRecordsRequest* request, size_t record) {
@@ -115,14 +117,7 @@ void IntakePut::AddTo(PutRecordsRequest* request, size_t record) {
   request->records.push_back({data()[record], key, ""});
 }
 
-void IntakePut::OnPut(size_t record_count,
-                      absl::StatusOr<PutRecordsResponse> put) {
-  if (!put.ok() && results_.empty()) {
-    return RefuseIntake(*exchange_, ToAwsError(put.status()));
-  }
-  std::vector<PutResult> results =
-      put.ok() ? std::move(put->records)
-               : std::vector<PutResult>(record_count, Failure(put.status()));
+void IntakePut::AddResults(std::vector<PutResult> results) {
   const bool failed = absl::c_any_of(results, IsFailure);
   absl::c_move(results, std::back_inserter(results_));
   if (failed) {
@@ -132,8 +127,6 @@ void IntakePut::OnPut(size_t record_count,
                           "request failed; send it again"));
     results_.resize(data().size(), not_tried);
   }
-  if (results_.size() < data().size()) return PutNext();
-  Answer();
 }
 
 void IntakePut::Answer() {

@@ -6,7 +6,7 @@
 // The answer is 200 when every record is committed, and else says of each where
 // it is or why it is not.
 //
-// Shared by its callbacks; its fields are owned by the connection's thread.
+// Owned by RecordIntake::Run, and used only on the connection's thread.
 #ifndef TRIREME_SERVER_AWS_INTAKE_INTAKE_PUT_H_
 #define TRIREME_SERVER_AWS_INTAKE_INTAKE_PUT_H_
 
@@ -15,29 +15,35 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "proto/common/http/http_exchange.h"
+#include "server/access/caller.h"
 #include "server/aws/intake/intake_body.h"
 #include "server/aws/intake/intake_keys.h"
+#include "server/base/api/task.h"
 #include "server/broker/broker.h"
 
 namespace trireme {
 
-// What is put, and to which stream.
+// What is put, to which stream, and by whom. The pointers must outlive the put.
 struct IntakeRecords {
+  const Caller* caller = nullptr;
   std::string stream_name;
-  std::unique_ptr<const IntakeBody> body;  // Of the exchange.
+  const IntakeBody* body = nullptr;
   IntakeKeys keys;
 };
 
-class IntakePut : public std::enable_shared_from_this<IntakePut> {
+class IntakePut {
  public:
   IntakePut(std::shared_ptr<HttpExchange> exchange, Broker* broker,
             IntakeRecords records);
 
-  // On the connection's thread, once.
-  void Start();
+  // Writes the records. An error is that of the request as a whole.
+  Task<absl::Status> Run();
+  // Responds with the result of each record, after Run has returned OK.
+  void Answer();
 
  private:
   const std::vector<absl::string_view>& data() const {
@@ -48,15 +54,14 @@ class IntakePut : public std::enable_shared_from_this<IntakePut> {
   }
 
   // Whether the stream takes the largest record, before others are written.
-  void CheckLargest(size_t record);
-  void PutNext();
-  void OnPut(size_t record_count, absl::StatusOr<PutRecordsResponse> put);
-  void Answer();
-  // Calls `done` on the connection's thread.
-  void Put(const PutRecordsRequest& request, Done<PutRecordsResponse> done);
+  Task<absl::Status> CheckLargest();
+  PutRecordsRequest NextRequest();
+  void AddResults(std::vector<PutResult> results);
+  // Continues on the connection's thread. Each put has a timeout of its own.
+  Task<absl::StatusOr<PutRecordsResponse>> Put(PutRecordsRequest request);
   void AddTo(PutRecordsRequest* request, size_t record);
 
-  // Set at construction. The exchange outlives the records.
+  // Set at construction.
   const std::shared_ptr<HttpExchange> exchange_;
   Broker* const broker_;
   const IntakeRecords records_;

@@ -12,6 +12,7 @@
 #include "server/aws/intake/intake_keys.h"
 #include "server/aws/intake/intake_put.h"
 #include "server/aws/kinesis/call_timeout.h"
+#include "server/aws/protocol/connection_thread.h"
 #include "server/aws/protocol/identity/canonical_request.h"
 #include "server/base/api/router.h"
 
@@ -47,26 +48,25 @@ const ApiOperation& PutOperation() {
   return operation;
 }
 
-AccessTarget TargetOf(const std::string& stream) {
+// If the put is allowed, it continues on the connection's thread.
+Task<absl::Status> AuthorizeIntake(
+    const std::shared_ptr<HttpExchange>& exchange, Broker& broker,
+    const Caller& caller, const std::string& stream) {
   AccessTarget target;
   target.stream = {stream, ""};
-  return target;
-}
-
-void PutIfAllowed(std::shared_ptr<HttpExchange> exchange, Broker* broker,
-                  std::string stream, const absl::Status& allowed) {
-  if (!allowed.ok()) return RefuseIntake(*exchange, ToAwsError(allowed));
-  auto body = std::make_unique<IntakeBody>(*exchange);
-  if (const std::optional<AwsError> refused = body->Split()) {
-    return RefuseIntake(*exchange, *refused);
-  }
-  absl::StatusOr<IntakeKeys> keys =
-      ReadIntakeKeys(exchange->request(), body->records());
-  if (!keys.ok()) return RefuseIntake(*exchange, ToAwsError(keys.status()));
-  std::make_shared<IntakePut>(
-      std::move(exchange), broker,
-      IntakeRecords{std::move(stream), std::move(body), *std::move(keys)})
-      ->Start();
+  bool has_waited = false;
+  const auto local = [&] {
+    return broker.authorizer().TryCheck(caller, PutOperation(), target);
+  };
+  const auto fresh = [&] {
+    has_waited = true;
+    return broker.authorizer().Check(caller, PutOperation(), target);
+  };
+  const RequestContext context(broker.clock(), kKinesisCallTimeout, &caller);
+  CO_RETURN_IF_ERROR(
+      co_await broker.router().LocalOrFresh(local, fresh, context));
+  if (has_waited) co_await EnterConnectionThread(exchange);
+  co_return absl::OkStatus();
 }
 
 }  // namespace
@@ -88,29 +88,34 @@ void RecordIntake::Serve(std::shared_ptr<HttpExchange> exchange) {
                         {405, "MethodNotAllowedException",
                          "method not allowed; use POST to put records"});
   }
+  Start(Run(std::move(exchange)));
+}
+
+Task<> RecordIntake::Run(std::shared_ptr<HttpExchange> exchange) const {
+  const auto fail = [&](const absl::Status& status) {
+    RefuseIntake(*exchange, ToAwsError(status));
+  };
+  const HttpRequest& request = exchange->request();
   const AwsOr<Caller> caller = identify_(request);
-  if (!caller.ok()) return RefuseIntake(*exchange, caller.error());
+  if (!caller.ok()) co_return RefuseIntake(*exchange, caller.error());
   const absl::StatusOr<Broker*> broker = served_->Get();
-  if (!broker.ok()) return RefuseIntake(*exchange, ToAwsError(broker.status()));
-  absl::StatusOr<std::string> stream_name = StreamNameOf(request);
-  if (!stream_name.ok()) {
-    return RefuseIntake(*exchange, ToAwsError(stream_name.status()));
-  }
-  const std::optional<absl::Status> allowed = (*broker)->authorizer().TryCheck(
-      *caller, PutOperation(), TargetOf(*stream_name));
-  if (allowed.has_value())
-    return PutIfAllowed(std::move(exchange), *broker, *std::move(stream_name),
-                        *allowed);
-  (*broker)->router().Refresh(
-      kKinesisCallTimeout, [exchange, broker = *broker, caller = *caller,
-                            stream = *stream_name](absl::Status status) {
-        if (status.ok())
-          status = broker->authorizer().Check(caller, PutOperation(),
-                                              TargetOf(stream));
-        exchange->Post([exchange, broker, stream, status] {
-          PutIfAllowed(exchange, broker, stream, status);
-        });
-      });
+  if (!broker.ok()) co_return fail(broker.status());
+  absl::StatusOr<std::string> stream = StreamNameOf(request);
+  if (!stream.ok()) co_return fail(stream.status());
+  const absl::Status allowed =
+      co_await AuthorizeIntake(exchange, **broker, *caller, *stream);
+  if (!allowed.ok()) co_return fail(allowed);
+
+  IntakeBody body(*exchange);
+  if (const std::optional<AwsError> refused = body.Split())
+    co_return RefuseIntake(*exchange, *refused);
+  absl::StatusOr<IntakeKeys> keys = ReadIntakeKeys(request, body.records());
+  if (!keys.ok()) co_return fail(keys.status());
+  IntakePut put(exchange, *broker,
+                {&*caller, *std::move(stream), &body, *std::move(keys)});
+  const absl::Status status = co_await put.Run();
+  if (!status.ok()) co_return fail(status);
+  put.Answer();
 }
 
 }  // namespace trireme

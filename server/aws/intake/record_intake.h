@@ -13,6 +13,7 @@
 #include "proto/common/http/http_exchange.h"
 #include "server/access/caller.h"
 #include "server/aws/protocol/aws_error.h"
+#include "server/base/api/task.h"
 #include "server/broker/served_broker.h"
 
 namespace trireme {
@@ -31,6 +32,8 @@ class RecordIntake : public HttpService {
   void Serve(std::shared_ptr<HttpExchange> exchange) override;
 
  private:
+  Task<> Run(std::shared_ptr<HttpExchange> exchange) const;
+
   // Set at construction.
   const ServedBroker* const served_;
   const Identify identify_;

@@ -11,17 +11,19 @@ void WriteAccountSettings(const AccountSettings& settings,
   WriteCommitment(settings, writer);
 }
 
-void DescribeAccount(KinesisCallPtr call) {
-  call->broker().account_settings().Describe(
-      kKinesisCallTimeout, ReplyWith(call, WriteAccountSettings));
+Task<absl::Status> DescribeAccount(KinesisCall& call) {
+  co_return co_await call.ReplyWith(
+      call.broker().account_settings().Describe(call.context()),
+      WriteAccountSettings);
 }
 
-void Update(KinesisCallPtr call) {
+Task<absl::Status> Update(KinesisCall& call) {
   const auto commitment =
-      call->input().Structure("MinimumThroughputBillingCommitment");
-  call->broker().account_settings().Update(
-      {commitment->String("Status") == "ENABLED"}, kKinesisCallTimeout,
-      ReplyWith(call, WriteAccountSettings));
+      call.input().Structure("MinimumThroughputBillingCommitment");
+  const UpdateAccountRequest request{commitment->String("Status") == "ENABLED"};
+  co_return co_await call.ReplyWith(
+      call.broker().account_settings().Update(request, call.context()),
+      WriteAccountSettings);
 }
 
 }  // namespace

@@ -16,6 +16,7 @@
 #include "server/delivery/channels/characters.h"
 #include "server/delivery/channels/object_key.h"
 #include "storage/base/errors.h"
+#include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
 
 namespace trireme {
@@ -179,29 +180,27 @@ absl::Status RefuseOthers(const MessageView& in) {
   return absl::OkStatus();
 }
 
-void CreateChannel(KinesisCallPtr call) {
-  const MessageView in = call->input();
+absl::StatusOr<CreateChannelRequest> ChannelCreationOf(KinesisCall& call) {
+  const MessageView in = call.input();
   const std::vector<MessageView> streams =
       in.Structures("StreamConfigurationList");
-  absl::Status refused = RefuseOthers(in);
-  if (refused.ok() && streams.size() != 1) {
-    refused =
-        MakeError(ErrorReason::kInvalidArgument,
-                  "StreamConfigurationList must contain exactly one stream");
+  RETURN_IF_ERROR(RefuseOthers(in));
+  if (streams.size() != 1) {
+    return MakeError(ErrorReason::kInvalidArgument,
+                     "StreamConfigurationList must contain exactly one stream");
   }
   const auto record = streams[0].Structure("RecordConfiguration");
   const absl::string_view format = record->String("RecordFormatType");
-  if (refused.ok() && (format == "GSR_JSON" || record->Has("GSRSchemaARN"))) {
-    refused = MakeError(
+  if (format == "GSR_JSON" || record->Has("GSRSchemaARN")) {
+    return MakeError(
         ErrorReason::kInvalidArgument,
         "GSR_JSON and GSRSchemaARN apply only to S3 tables, which Trireme does "
         "not support; use JSON, which also decodes Glue records");
   }
-  if (!refused.ok()) return call->Fail(refused);
 
   CreateChannelRequest request;
   request.name = in.String("ChannelName");
-  request.stream.arn = call->Stream().arn;
+  request.stream.arn = call.Stream().arn;
   request.tags = in.StringMap<Tags>("Tags");
   v1::ChannelRow& settings = request.settings;
   settings.set_role_arn(std::string(in.String("ServiceExecutionRoleARN")));
@@ -229,42 +228,42 @@ void CreateChannel(KinesisCallPtr call) {
     destination.set_error_prefix(
         std::string(errors->String("ErrorOutputPrefix")));
   }
-  ChannelOperations& channels = call->broker().channels();
-  refused = channels.Admit(request, call->broker().authorizer(),
-                           call->aws().caller());
-  if (!refused.ok()) return call->Fail(refused);
-  channels.Create(request, kKinesisCallTimeout,
-                  ReplyWith(std::move(call), WriteChannel));
+  return request;
 }
 
-void UpdateChannel(KinesisCallPtr call) {
-  const MessageView in = call->input();
-  std::optional<uint32_t> freshness_s;
+Task<absl::Status> CreateChannel(KinesisCall& call) {
+  CO_ASSIGN_OR_RETURN(CreateChannelRequest request, ChannelCreationOf(call));
+  ChannelOperations& channels = call.broker().channels();
+  CO_RETURN_IF_ERROR(channels.Admit(request, call.broker().authorizer(),
+                                    call.context().caller()));
+  co_return co_await call.ReplyWith(
+      channels.Create(std::move(request), call.context()), WriteChannel);
+}
+
+Task<absl::Status> UpdateChannel(KinesisCall& call) {
+  const MessageView in = call.input();
+  UpdateChannelRequest request;
   if (const auto to = in.Structure("S3DestinationConfiguration")) {
-    freshness_s = static_cast<uint32_t>(
+    request.freshness_s = static_cast<uint32_t>(
         to->Integer("DataFreshnessInSeconds").value_or(0));
   }
-  std::optional<v1::ChannelLogs> logs;
   if (const auto given = in.Structure("LoggingConfiguration"))
-    logs = LogsOf(given);
-  ChannelOperations& channels = call->broker().channels();
-  const absl::string_view arn = call->target().outlet;
-  channels.Update(arn, {.freshness_s = freshness_s, .logs = logs},
-                  kKinesisCallTimeout,
-                  ReplyWith(std::move(call), WriteChannel));
+    request.logs = LogsOf(given);
+  ChannelOperations& channels = call.broker().channels();
+  co_return co_await call.ReplyWith(
+      channels.Update(call.target().outlet, std::move(request), call.context()),
+      WriteChannel);
 }
 
-void DeleteChannel(KinesisCallPtr call) {
-  ChannelOperations& channels = call->broker().channels();
-  const absl::string_view arn = call->target().outlet;
-  channels.Delete(arn, kKinesisCallTimeout, Acknowledge(std::move(call)));
+Task<absl::Status> DeleteChannel(KinesisCall& call) {
+  ChannelOperations& channels = call.broker().channels();
+  co_return co_await channels.Delete(call.target().outlet, call.context());
 }
 
-void DescribeChannel(KinesisCallPtr call) {
-  ChannelOperations& channels = call->broker().channels();
-  const absl::string_view arn = call->target().outlet;
-  channels.Describe(arn, kKinesisCallTimeout,
-                    ReplyWith(std::move(call), WriteChannel));
+Task<absl::Status> DescribeChannel(KinesisCall& call) {
+  ChannelOperations& channels = call.broker().channels();
+  co_return co_await call.ReplyWith(
+      channels.Describe(call.target().outlet, call.context()), WriteChannel);
 }
 
 void WriteChannels(const ListOutletsResponse<Channel>& found, KinesisCall& call,
@@ -285,11 +284,11 @@ void WriteChannels(const ListOutletsResponse<Channel>& found, KinesisCall& call,
   WriteNextToken(found.next_token, writer);
 }
 
-void ListChannels(KinesisCallPtr call) {
-  const ListOutletsRequest request = ListRequestOf(call->input());
-  ChannelOperations& channels = call->broker().channels();
-  channels.List(request, kKinesisCallTimeout,
-                ReplyWith(std::move(call), WriteChannels));
+Task<absl::Status> ListChannels(KinesisCall& call) {
+  const ListOutletsRequest request = ListRequestOf(call.input());
+  ChannelOperations& channels = call.broker().channels();
+  co_return co_await call.ReplyWith(channels.List(request, call.context()),
+                                    WriteChannels);
 }
 
 Shape BucketShape(std::vector<ShapeMember> more) {

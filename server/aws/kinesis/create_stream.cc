@@ -1,3 +1,5 @@
+#include <utility>
+
 #include "server/aws/kinesis/descriptions.h"
 #include "server/aws/kinesis/operations.h"
 #include "server/aws/kinesis/shapes.h"
@@ -25,8 +27,8 @@ void Check(const nlohmann::json& message, Violations* violations) {
   if (LacksShardCount(MessageView(message))) violations->AddNull("shardCount");
 }
 
-void RunCreateStream(KinesisCallPtr call) {
-  const MessageView in = call->input();
+Task<absl::Status> RunCreateStream(KinesisCall& call) {
+  const MessageView in = call.input();
   CreateStreamRequest request;
   request.stream_name = in.String("StreamName");
   request.shard_count = in.Integer("ShardCount").value_or(0);
@@ -36,8 +38,8 @@ void RunCreateStream(KinesisCallPtr call) {
   request.warm_mibps = in.Integer("WarmThroughputMiBps");
   request.distribution =
       RecordDistributionNamed(in.String("RecordDistributionStrategy"));
-  call->broker().streams().CreateStream(request, kKinesisCallTimeout,
-                                        Acknowledge(call));
+  co_return co_await call.broker().streams().CreateStream(std::move(request),
+                                                          call.context());
 }
 
 }  // namespace

@@ -5,10 +5,11 @@
 namespace trireme {
 namespace {
 
-void RunDeleteStream(KinesisCallPtr call) {
-  call->broker().streams().DeleteStream(
-      {call->Stream(), call->input().Boolean("EnforceConsumerDeletion")},
-      kKinesisCallTimeout, Acknowledge(call));
+Task<absl::Status> RunDeleteStream(KinesisCall& call) {
+  const DeleteStreamRequest request{
+      call.Stream(), call.input().Boolean("EnforceConsumerDeletion")};
+  co_return co_await call.broker().streams().DeleteStream(request,
+                                                          call.context());
 }
 
 }  // namespace

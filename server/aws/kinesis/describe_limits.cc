@@ -19,9 +19,10 @@ void WriteDescribeLimits(const DescribeLimitsResponse& limits,
   write("ChannelCountLimit", kChannelsMax);
 }
 
-void RunDescribeLimits(KinesisCallPtr call) {
-  call->broker().settings().DescribeLimits(
-      kKinesisCallTimeout, ReplyWith(call, WriteDescribeLimits));
+Task<absl::Status> RunDescribeLimits(KinesisCall& call) {
+  co_return co_await call.ReplyWith(
+      call.broker().settings().DescribeLimits(call.context()),
+      WriteDescribeLimits);
 }
 
 }  // namespace

@@ -16,12 +16,14 @@ void WriteDescribeStream(const DescribeStreamResponse& found, KinesisCall& call,
   writer->EndMap();
 }
 
-void RunDescribeStream(KinesisCallPtr call) {
-  const MessageView in = call->input();
-  call->broker().streams().DescribeStream(
-      {call->Stream(), in.Integer("Limit").value_or(0),
-       in.String("ExclusiveStartShardId")},
-      kKinesisCallTimeout, ReplyWith(call, WriteDescribeStream));
+Task<absl::Status> RunDescribeStream(KinesisCall& call) {
+  const MessageView in = call.input();
+  const DescribeStreamRequest request{call.Stream(),
+                                      in.Integer("Limit").value_or(0),
+                                      in.String("ExclusiveStartShardId")};
+  co_return co_await call.ReplyWith(
+      call.broker().streams().DescribeStream(request, call.context()),
+      WriteDescribeStream);
 }
 
 }  // namespace

@@ -39,10 +39,11 @@ void WriteDescribeStreamSummary(const StreamPtr& found, KinesisCall& call,
   writer->EndMap();
 }
 
-void RunDescribeStreamSummary(KinesisCallPtr call) {
-  call->broker().streams().DescribeStreamSummary(
-      call->Stream(), kKinesisCallTimeout,
-      ReplyWith(call, WriteDescribeStreamSummary));
+Task<absl::Status> RunDescribeStreamSummary(KinesisCall& call) {
+  co_return co_await call.ReplyWith(
+      call.broker().streams().DescribeStreamSummary(call.Stream(),
+                                                    call.context()),
+      WriteDescribeStreamSummary);
 }
 
 }  // namespace

@@ -1,3 +1,5 @@
+#include <utility>
+
 #include "server/aws/kinesis/descriptions.h"
 #include "server/aws/kinesis/operations.h"
 #include "server/aws/kinesis/shapes.h"
@@ -15,10 +17,14 @@ void WriteMonitoring(const MonitoringResponse& changed, KinesisCall& call,
   WriteStrings("DesiredShardLevelMetrics", changed.after.Names(), writer);
 }
 
-void Change(KinesisCallPtr call, bool enable) {
-  call->broker().settings().ChangeEnhancedMonitoring(
-      {call->Stream(), call->input().Strings("ShardLevelMetrics"), enable},
-      kKinesisCallTimeout, ReplyWith(call, WriteMonitoring));
+template <bool kEnable>
+Task<absl::Status> ChangeMonitoring(KinesisCall& call) {
+  MonitoringRequest request{call.Stream(),
+                            call.input().Strings("ShardLevelMetrics"), kEnable};
+  co_return co_await call.ReplyWith(
+      call.broker().settings().ChangeEnhancedMonitoring(std::move(request),
+                                                        call.context()),
+      WriteMonitoring);
 }
 
 Shape MonitoringInput() {
@@ -32,12 +38,12 @@ Shape MonitoringInput() {
 
 KinesisOperation EnableEnhancedMonitoringOperation() {
   return {"EnableEnhancedMonitoring", MonitoringInput(),
-          [](KinesisCallPtr call) { Change(std::move(call), true); }};
+          ChangeMonitoring<true>};
 }
 
 KinesisOperation DisableEnhancedMonitoringOperation() {
   return {"DisableEnhancedMonitoring", MonitoringInput(),
-          [](KinesisCallPtr call) { Change(std::move(call), false); }};
+          ChangeMonitoring<false>};
 }
 
 }  // namespace trireme

@@ -1,3 +1,5 @@
+#include <utility>
+
 #include "absl/strings/cord.h"
 #include "server/aws/kinesis/descriptions.h"
 #include "server/aws/kinesis/operations.h"
@@ -26,7 +28,7 @@ absl::Cord HoldUntilSent(std::string bytes, Ticket ticket) {
   return absl::MakeCordFromExternal(view, [held = std::move(held)] {});
 }
 
-void Reply(KinesisCall& call, GetRecordsResponse found) {
+absl::Cord EncodeGetRecords(KinesisCall& call, GetRecordsResponse found) {
   const size_t data = found.records.bytes;
   MessageWriter writer(
       call.aws().format(),
@@ -40,20 +42,21 @@ void Reply(KinesisCall& call, GetRecordsResponse found) {
   writer.Key("MillisBehindLatest").Integer(found.millis_behind_latest);
   WriteChildShards(found.child_shards, &writer);
   writer.EndMap();
-  call.aws().Respond(HoldUntilSent(writer.Take(), std::move(found.ticket)));
+  return HoldUntilSent(writer.Take(), std::move(found.ticket));
 }
 
-void RunGetRecords(KinesisCallPtr call) {
-  const MessageView in = call->input();
-  call->broker().reads().GetRecords(
-      {call->target().shard_iterator, in.Integer("Limit").value_or(0),
-       in.String("StreamARN"), in.String("StreamId"), in.Boolean("DryRun")},
-      kKinesisCallTimeout, [call](absl::StatusOr<GetRecordsResponse> found) {
-        if (!found.ok()) return call->Fail(found.status());
-        // A reading thread encodes it: there are several, and the answer may
-        // have megabytes.
-        Reply(*call, *std::move(found));
-      });
+Task<absl::Status> RunGetRecords(KinesisCall& call) {
+  const MessageView in = call.input();
+  const GetRecordsRequest request{
+      call.target().shard_iterator, in.Integer("Limit").value_or(0),
+      in.String("StreamARN"), in.String("StreamId"), in.Boolean("DryRun")};
+  absl::StatusOr<GetRecordsResponse> found =
+      co_await call.broker().reads().GetRecords(request, call.context());
+  if (!found.ok()) co_return found.status();
+  // A reading thread encodes it: there are several, and the answer may have
+  // megabytes.
+  call.set_response(EncodeGetRecords(call, *std::move(found)));
+  co_return absl::OkStatus();
 }
 
 }  // namespace

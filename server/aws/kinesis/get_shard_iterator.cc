@@ -11,14 +11,16 @@ void WriteGetShardIterator(const GetShardIteratorResponse& found,
   writer->Key("ShardIterator").String(found.shard_iterator);
 }
 
-void RunGetShardIterator(KinesisCallPtr call) {
-  const MessageView in = call->input();
-  call->broker().reads().GetShardIterator(
-      {call->Stream(), in.String("ShardId"),
-       PositionOf(in.String("ShardIteratorType"),
-                  in.String("StartingSequenceNumber"), in.Time("Timestamp")),
-       in.Boolean("DryRun")},
-      kKinesisCallTimeout, ReplyWith(call, WriteGetShardIterator));
+Task<absl::Status> RunGetShardIterator(KinesisCall& call) {
+  const MessageView in = call.input();
+  const GetShardIteratorRequest request{
+      call.Stream(), in.String("ShardId"),
+      PositionOf(in.String("ShardIteratorType"),
+                 in.String("StartingSequenceNumber"), in.Time("Timestamp")),
+      in.Boolean("DryRun")};
+  co_return co_await call.ReplyWith(
+      call.broker().reads().GetShardIterator(request, call.context()),
+      WriteGetShardIterator);
 }
 
 }  // namespace

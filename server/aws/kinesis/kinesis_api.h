@@ -26,7 +26,7 @@ class KinesisApi : public AwsApi {
     return operations_.contains(operation);
   }
   std::string WhyNot(absl::string_view) const override { return ""; }
-  void Run(std::shared_ptr<AwsCall> call) override;
+  Task<> Run(std::shared_ptr<AwsCall> aws) override;
 
  private:
   // Set at construction.

@@ -20,13 +20,17 @@ void WriteListShards(const ListShardsResponse& found, KinesisCall& /*call*/,
   WriteNextToken(found.next_token, writer);
 }
 
-void RunListShards(KinesisCallPtr call) {
-  const MessageView in = call->input();
-  call->broker().streams().ListShards(
-      {call->Stream(), in.String("NextToken"),
-       in.Integer("MaxResults").value_or(0), in.String("ExclusiveStartShardId"),
-       FilterOf(in), in.Time("StreamCreationTimestamp")},
-      kKinesisCallTimeout, ReplyWith(call, WriteListShards));
+Task<absl::Status> RunListShards(KinesisCall& call) {
+  const MessageView in = call.input();
+  const ListShardsRequest request{call.Stream(),
+                                  in.String("NextToken"),
+                                  in.Integer("MaxResults").value_or(0),
+                                  in.String("ExclusiveStartShardId"),
+                                  FilterOf(in),
+                                  in.Time("StreamCreationTimestamp")};
+  co_return co_await call.ReplyWith(
+      call.broker().streams().ListShards(request, call.context()),
+      WriteListShards);
 }
 
 Shape FilterShape() {

@@ -22,12 +22,14 @@ void WriteListStreams(const ListStreamsResponse& found, KinesisCall& call,
   writer->EndList();
 }
 
-void RunListStreams(KinesisCallPtr call) {
-  const MessageView in = call->input();
-  call->broker().streams().ListStreams(
-      {in.Integer("Limit").value_or(0), in.String("ExclusiveStartStreamName"),
-       in.String("NextToken")},
-      kKinesisCallTimeout, ReplyWith(call, WriteListStreams));
+Task<absl::Status> RunListStreams(KinesisCall& call) {
+  const MessageView in = call.input();
+  const ListStreamsRequest request{in.Integer("Limit").value_or(0),
+                                   in.String("ExclusiveStartStreamName"),
+                                   in.String("NextToken")};
+  co_return co_await call.ReplyWith(
+      call.broker().streams().ListStreams(request, call.context()),
+      WriteListStreams);
 }
 
 }  // namespace

@@ -18,17 +18,19 @@ void WriteAll(const ListTagsResponse& found, KinesisCall& /*call*/,
   WriteTags(found.tags, writer);
 }
 
-void ListOfTheStream(KinesisCallPtr call) {
-  const MessageView in = call->input();
-  call->broker().resources().ListTags(
-      {call->Stream(), in.String("ExclusiveStartTagKey"),
-       in.Integer("Limit").value_or(0)},
-      kKinesisCallTimeout, ReplyWith(call, WritePage));
+Task<absl::Status> ListOfTheStream(KinesisCall& call) {
+  const MessageView in = call.input();
+  const ListTagsRequest request{call.Stream(),
+                                in.String("ExclusiveStartTagKey"),
+                                in.Integer("Limit").value_or(0)};
+  co_return co_await call.ReplyWith(
+      call.broker().resources().ListTags(request, call.context()), WritePage);
 }
 
-void ListOfTheResource(KinesisCallPtr call) {
-  call->broker().resources().ListTags(
-      {call->Stream(), "", 0}, kKinesisCallTimeout, ReplyWith(call, WriteAll));
+Task<absl::Status> ListOfTheResource(KinesisCall& call) {
+  const ListTagsRequest request{call.Stream(), "", 0};
+  co_return co_await call.ReplyWith(
+      call.broker().resources().ListTags(request, call.context()), WriteAll);
 }
 
 }  // namespace

@@ -5,12 +5,12 @@
 namespace trireme {
 namespace {
 
-void RunMergeShards(KinesisCallPtr call) {
-  const MessageView in = call->input();
-  call->broker().reshards().MergeShards(
-      {call->Stream(), in.String("ShardToMerge"),
-       in.String("AdjacentShardToMerge")},
-      kKinesisCallTimeout, Acknowledge(call));
+Task<absl::Status> RunMergeShards(KinesisCall& call) {
+  const MessageView in = call.input();
+  const MergeShardsRequest request{call.Stream(), in.String("ShardToMerge"),
+                                   in.String("AdjacentShardToMerge")};
+  co_return co_await call.broker().reshards().MergeShards(request,
+                                                          call.context());
 }
 
 }  // namespace

@@ -1,3 +1,5 @@
+#include <utility>
+
 #include "server/aws/kinesis/descriptions.h"
 #include "server/aws/kinesis/operations.h"
 #include "server/aws/kinesis/shapes.h"
@@ -12,21 +14,25 @@ void WritePutRecord(const PutResult& put, KinesisCall& /*call*/,
   WriteEncryptionType(put.encrypted, writer);
 }
 
-void RunPutRecord(KinesisCallPtr call) {
-  const MessageView in = call->input();
+// The record's error is that of the call.
+Task<absl::StatusOr<PutResult>> PutOrFail(KinesisCall& call,
+                                          PutRecordRequest request) {
+  absl::StatusOr<PutResult> put = co_await call.broker().puts().PutRecord(
+      std::move(request), call.context());
+  if (put.ok() && !put->status.ok()) co_return put->status;
+  co_return std::move(put);
+}
+
+Task<absl::Status> RunPutRecord(KinesisCall& call) {
+  const MessageView in = call.input();
   PutRecordRequest request;
-  request.stream = call->Stream();
+  request.stream = call.Stream();
   request.record = {in.Bytes("Data"), in.String("PartitionKey"),
                     in.String("ExplicitHashKey")};
   request.sequence_number_for_ordering = in.String("SequenceNumberForOrdering");
   request.dry_run = in.Boolean("DryRun");
-  call->broker().puts().PutRecord(
-      request, kKinesisCallTimeout,
-      [call,
-       reply = ReplyWith(call, WritePutRecord)](absl::StatusOr<PutResult> put) {
-        if (put.ok() && !put->status.ok()) return call->Fail(put->status);
-        reply(std::move(put));
-      });
+  co_return co_await call.ReplyWith(PutOrFail(call, std::move(request)),
+                                    WritePutRecord);
 }
 
 }  // namespace

@@ -1,3 +1,5 @@
+#include <utility>
+
 #include "server/aws/kinesis/descriptions.h"
 #include "server/aws/kinesis/operations.h"
 #include "server/aws/kinesis/shapes.h"
@@ -26,11 +28,11 @@ void WritePutRecords(const PutRecordsResponse& response, KinesisCall& /*call*/,
   WriteEncryptionType(response.encrypted, writer);
 }
 
-void RunPutRecords(KinesisCallPtr call) {
-  const MessageView in = call->input();
+Task<absl::Status> RunPutRecords(KinesisCall& call) {
+  const MessageView in = call.input();
   PutRecordsRequest request;
-  request.stream = call->Stream();
-  request.records = std::move(call->aws().scanned_records().entries);
+  request.stream = call.Stream();
+  request.records = std::move(call.aws().scanned_records().entries);
   if (request.records.empty()) {
     for (const MessageView& record : in.Structures("Records")) {
       request.records.push_back({record.Bytes("Data"),
@@ -39,8 +41,9 @@ void RunPutRecords(KinesisCallPtr call) {
     }
   }
   request.dry_run = in.Boolean("DryRun");
-  call->broker().puts().PutRecords(request, kKinesisCallTimeout,
-                                   ReplyWith(call, WritePutRecords));
+  co_return co_await call.ReplyWith(
+      call.broker().puts().PutRecords(std::move(request), call.context()),
+      WritePutRecords);
 }
 
 }  // namespace

@@ -1,6 +1,5 @@
 // ReceiveQueueRecords, AcknowledgeQueueRecords, UpdateQueueRecordsVisibility,
 // the same of dead letters, and RestoreDeadLetterQueueRecords
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -20,7 +19,7 @@ constexpr size_t kReceiptHandleCharactersMax = 1'024;
 template <bool kDead>
 void WriteRecords(const std::vector<QueueRecord>& records, KinesisCall& call,
                   MessageWriter* writer) {
-  if (call.aws().exchange().IsClosed()) {
+  if (call.aws().exchange()->IsClosed()) {
     call.broker().queues().GiveBack(call.input().String("QueueARN"), kDead,
                                     records);
   }
@@ -45,65 +44,60 @@ void WriteRecords(const std::vector<QueueRecord>& records, KinesisCall& call,
 }
 
 template <bool kDead>
-// NOLINTNEXTLINE(performance-unnecessary-value-param): a shared signature.
-void Receive(KinesisCallPtr call) {
-  const MessageView in = call->input();
+Task<absl::Status> Receive(KinesisCall& call) {
+  const MessageView in = call.input();
   ReceiveRequest request;
-  request.arn = call->target().outlet;
+  request.arn = call.target().outlet;
   request.dead = kDead;
   request.limit = in.Integer("Limit").value_or(0);
   request.wait = absl::Seconds(
       in.Integer("WaitTimeSeconds").value_or(kQueueWaitSecondsDefault));
   if (const auto seconds = in.Integer("VisibilityTimeoutSeconds"))
     request.visibility_timeout_s = static_cast<uint32_t>(*seconds);
-  call->broker().queues().Receive(request,
-                                  ReplyWith(call, WriteRecords<kDead>));
+  co_return co_await call.ReplyWith(call.broker().queues().Receive(request),
+                                    WriteRecords<kDead>);
 }
 
 // What came of each entry.
-auto WriteOutcomes(std::vector<std::string> handles) {
-  return
-      [handles = std::move(handles)](const std::vector<absl::Status>& outcomes,
-                                     KinesisCall&, MessageWriter* writer) {
-        writer->Key("Successful").BeginList();
-        for (size_t i = 0; i < outcomes.size(); ++i) {
-          if (!outcomes[i].ok()) continue;
-          writer->BeginMap();
-          writer->Key("ReceiptHandle").String(handles[i]);
-          writer->EndMap();
-        }
-        writer->EndList();
-        writer->Key("Failed").BeginList();
-        for (size_t i = 0; i < outcomes.size(); ++i) {
-          if (outcomes[i].ok()) continue;
-          writer->BeginMap();
-          writer->Key("ReceiptHandle").String(handles[i]);
-          writer->Key("ErrorCode").String(ErrorNameOf(outcomes[i]));
-          writer->Key("ErrorMessage").String(outcomes[i].message());
-          writer->EndMap();
-        }
-        writer->EndList();
-      };
+void WriteOutcomes(const std::vector<absl::Status>& outcomes, KinesisCall& call,
+                   MessageWriter* writer) {
+  const std::vector<MessageView> entries = call.input().Structures("Entries");
+  writer->Key("Successful").BeginList();
+  for (size_t i = 0; i < outcomes.size(); ++i) {
+    if (!outcomes[i].ok()) continue;
+    writer->BeginMap();
+    writer->Key("ReceiptHandle").String(entries[i].String("ReceiptHandle"));
+    writer->EndMap();
+  }
+  writer->EndList();
+  writer->Key("Failed").BeginList();
+  for (size_t i = 0; i < outcomes.size(); ++i) {
+    if (outcomes[i].ok()) continue;
+    writer->BeginMap();
+    writer->Key("ReceiptHandle").String(entries[i].String("ReceiptHandle"));
+    writer->Key("ErrorCode").String(ErrorNameOf(outcomes[i]));
+    writer->Key("ErrorMessage").String(outcomes[i].message());
+    writer->EndMap();
+  }
+  writer->EndList();
 }
 
 template <Kind::Kind kKind, bool kDead>
-void Settle(KinesisCallPtr call) {
-  const MessageView in = call->input();
+Task<absl::Status> Settle(KinesisCall& call) {
+  const MessageView in = call.input();
   DeliveriesRequest request;
-  request.arn = call->target().outlet;
+  request.arn = call.target().outlet;
   request.kind = kKind;
   request.dead = kDead;
-  std::vector<std::string> handles;
   for (const MessageView& entry : in.Structures("Entries")) {
     const absl::string_view handle = entry.String("ReceiptHandle");
-    handles.emplace_back(handle);
     request.entries.push_back(
         {handle, static_cast<uint32_t>(
                      entry.Integer("VisibilityTimeoutSeconds").value_or(0))});
   }
-  QueueOperations& queues = call->broker().queues();
-  queues.Settle(request, kKinesisCallTimeout,
-                ReplyWith(std::move(call), WriteOutcomes(std::move(handles))));
+  QueueOperations& queues = call.broker().queues();
+  co_return co_await call.ReplyWith(
+      queues.Settle(std::move(request), call.context()), WriteOutcomes);
 }
 
 Shape ReceiveShape() {

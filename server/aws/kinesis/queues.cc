@@ -95,18 +95,18 @@ void CheckDeadLetters(const nlohmann::json& input, Violations* violations) {
   }
 }
 
-void CreateQueue(KinesisCallPtr call) {
-  const MessageView in = call->input();
+Task<absl::Status> CreateQueue(KinesisCall& call) {
+  const MessageView in = call.input();
   const std::vector<MessageView> streams =
       in.Structures("StreamConfigurationList");
   if (streams.size() != 1) {
-    return call->Fail(MakeError(ErrorReason::kInvalidArgument,
-                                "a queue must have exactly one stream; create "
-                                "one queue for each stream"));
+    co_return MakeError(ErrorReason::kInvalidArgument,
+                        "a queue must have exactly one stream; create "
+                        "one queue for each stream");
   }
   CreateQueueRequest request;
   request.name = in.String("QueueName");
-  request.stream.arn = call->Stream().arn;
+  request.stream.arn = call.Stream().arn;
   if (const auto start = streams[0].Structure("StartingPosition")) {
     request.start = StartNamed(start->String("Type"));
     request.timestamp = start->Time("Timestamp");
@@ -121,35 +121,33 @@ void CreateQueue(KinesisCallPtr call) {
       request.settings.set_receives_max(*receives_max);
   }
   request.tags = in.StringMap<Tags>("Tags");
-  QueueOperations& queues = call->broker().queues();
-  queues.Create(request, kKinesisCallTimeout,
-                ReplyWith(std::move(call), WriteQueue));
+  QueueOperations& queues = call.broker().queues();
+  co_return co_await call.ReplyWith(
+      queues.Create(std::move(request), call.context()), WriteQueue);
 }
 
-void UpdateQueue(KinesisCallPtr call) {
-  const MessageView in = call->input();
+Task<absl::Status> UpdateQueue(KinesisCall& call) {
+  const MessageView in = call.input();
   const MessageView attributes = *in.Structure("QueueAttributes");
   UpdateQueueRequest request;
-  request.arn = call->target().outlet;
+  request.arn = call.target().outlet;
   if (const auto seconds = attributes.Integer("VisibilityTimeoutSeconds"))
     request.visibility_timeout_s = static_cast<uint32_t>(*seconds);
   request.receives_max = ReceivesMaxOf(attributes);
-  QueueOperations& queues = call->broker().queues();
-  queues.Update(request, kKinesisCallTimeout,
-                ReplyWith(std::move(call), WriteQueue));
+  QueueOperations& queues = call.broker().queues();
+  co_return co_await call.ReplyWith(queues.Update(request, call.context()),
+                                    WriteQueue);
 }
 
-void DeleteQueue(KinesisCallPtr call) {
-  QueueOperations& queues = call->broker().queues();
-  const absl::string_view arn = call->target().outlet;
-  queues.Delete(arn, kKinesisCallTimeout, Acknowledge(std::move(call)));
+Task<absl::Status> DeleteQueue(KinesisCall& call) {
+  QueueOperations& queues = call.broker().queues();
+  co_return co_await queues.Delete(call.target().outlet, call.context());
 }
 
-void DescribeQueue(KinesisCallPtr call) {
-  QueueOperations& queues = call->broker().queues();
-  const absl::string_view arn = call->target().outlet;
-  queues.Describe(arn, kKinesisCallTimeout,
-                  ReplyWith(std::move(call), WriteQueue));
+Task<absl::Status> DescribeQueue(KinesisCall& call) {
+  QueueOperations& queues = call.broker().queues();
+  co_return co_await call.ReplyWith(
+      queues.Describe(call.target().outlet, call.context()), WriteQueue);
 }
 
 void WriteQueues(const ListOutletsResponse<Queue>& found, KinesisCall& call,
@@ -171,11 +169,11 @@ void WriteQueues(const ListOutletsResponse<Queue>& found, KinesisCall& call,
   WriteNextToken(found.next_token, writer);
 }
 
-void ListQueues(KinesisCallPtr call) {
-  const ListOutletsRequest request = ListRequestOf(call->input());
-  QueueOperations& queues = call->broker().queues();
-  queues.List(request, kKinesisCallTimeout,
-              ReplyWith(std::move(call), WriteQueues));
+Task<absl::Status> ListQueues(KinesisCall& call) {
+  const ListOutletsRequest request = ListRequestOf(call.input());
+  QueueOperations& queues = call.broker().queues();
+  co_return co_await call.ReplyWith(queues.List(request, call.context()),
+                                    WriteQueues);
 }
 
 Shape AttributesShape() {

@@ -1,3 +1,5 @@
+#include <utility>
+
 #include "server/aws/kinesis/operations.h"
 #include "server/aws/kinesis/shapes.h"
 #include "server/streams/admin/resource_operations.h"
@@ -5,10 +7,11 @@
 namespace trireme {
 namespace {
 
-void RemoveTags(KinesisCallPtr call) {
-  call->broker().resources().RemoveTags(
-      {call->Stream(), call->target().values.removed_tag_keys},
-      kKinesisCallTimeout, Acknowledge(call));
+Task<absl::Status> RemoveTags(KinesisCall& call) {
+  RemoveTagsRequest request{call.Stream(),
+                            call.target().values.removed_tag_keys};
+  co_return co_await call.broker().resources().RemoveTags(std::move(request),
+                                                          call.context());
 }
 
 }  // namespace

@@ -8,17 +8,17 @@
 namespace trireme {
 namespace {
 
-void Put(KinesisCallPtr call) {
-  const absl::string_view policy = call->input().String("Policy");
+Task<absl::Status> Put(KinesisCall& call) {
+  const absl::string_view policy = call.input().String("Policy");
   // AWS's response has no field for warnings.
   for (const std::string& warning :
-       call->broker().authorizer().ResourcePolicyWarnings(call->Stream(),
-                                                          policy))
+       call.broker().authorizer().ResourcePolicyWarnings(call.Stream(), policy))
     LogWarning(absl::StrCat("the policy from PutResourcePolicy (request ",
-                            call->aws().request_id(),
+                            call.aws().request_id(),
                             ") may be wrong: ", warning));
-  call->broker().resources().PutPolicy({call->Stream(), policy},
-                                       kKinesisCallTimeout, Acknowledge(call));
+  const PutPolicyRequest request{call.Stream(), policy};
+  co_return co_await call.broker().resources().PutPolicy(request,
+                                                         call.context());
 }
 
 void WritePolicy(const std::string& policy, KinesisCall& /*call*/,
@@ -26,14 +26,15 @@ void WritePolicy(const std::string& policy, KinesisCall& /*call*/,
   writer->Key("Policy").String(policy);
 }
 
-void Get(KinesisCallPtr call) {
-  call->broker().resources().GetPolicy(call->Stream(), kKinesisCallTimeout,
-                                       ReplyWith(call, WritePolicy));
+Task<absl::Status> Get(KinesisCall& call) {
+  co_return co_await call.ReplyWith(
+      call.broker().resources().GetPolicy(call.Stream(), call.context()),
+      WritePolicy);
 }
 
-void Delete(KinesisCallPtr call) {
-  call->broker().resources().DeletePolicy(call->Stream(), kKinesisCallTimeout,
-                                          Acknowledge(call));
+Task<absl::Status> Delete(KinesisCall& call) {
+  co_return co_await call.broker().resources().DeletePolicy(call.Stream(),
+                                                            call.context());
 }
 
 }  // namespace

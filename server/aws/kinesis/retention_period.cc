@@ -9,14 +9,14 @@ RetentionPeriodRequest RetentionRequestOf(KinesisCall& call) {
   return {call.Stream(), *call.input().Integer("RetentionPeriodHours")};
 }
 
-void Increase(KinesisCallPtr call) {
-  call->broker().retention().Increase(RetentionRequestOf(*call),
-                                      kKinesisCallTimeout, Acknowledge(call));
+Task<absl::Status> Increase(KinesisCall& call) {
+  co_return co_await call.broker().retention().Increase(
+      RetentionRequestOf(call), call.context());
 }
 
-void Decrease(KinesisCallPtr call) {
-  call->broker().retention().Decrease(RetentionRequestOf(*call),
-                                      kKinesisCallTimeout, Acknowledge(call));
+Task<absl::Status> Decrease(KinesisCall& call) {
+  co_return co_await call.broker().retention().Decrease(
+      RetentionRequestOf(call), call.context());
 }
 
 Shape RetentionInput() {

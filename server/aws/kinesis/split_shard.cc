@@ -5,12 +5,12 @@
 namespace trireme {
 namespace {
 
-void RunSplitShard(KinesisCallPtr call) {
-  const MessageView in = call->input();
-  call->broker().reshards().SplitShard(
-      {call->Stream(), in.String("ShardToSplit"),
-       in.String("NewStartingHashKey")},
-      kKinesisCallTimeout, Acknowledge(call));
+Task<absl::Status> RunSplitShard(KinesisCall& call) {
+  const MessageView in = call.input();
+  const SplitShardRequest request{call.Stream(), in.String("ShardToSplit"),
+                                  in.String("NewStartingHashKey")};
+  co_return co_await call.broker().reshards().SplitShard(request,
+                                                         call.context());
 }
 
 }  // namespace

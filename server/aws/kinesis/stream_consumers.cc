@@ -1,3 +1,5 @@
+#include <utility>
+
 #include "server/aws/kinesis/descriptions.h"
 #include "server/aws/kinesis/operations.h"
 #include "server/aws/kinesis/shapes.h"
@@ -21,16 +23,18 @@ void WriteRegistered(const FoundConsumer& consumer, KinesisCall& call,
   writer->EndMap();
 }
 
-void Register(KinesisCallPtr call) {
-  const MessageView in = call->input();
-  call->broker().consumers().Register(
-      {call->Stream(), in.String("ConsumerName"), in.StringMap<Tags>("Tags")},
-      kKinesisCallTimeout, ReplyWith(call, WriteRegistered));
+Task<absl::Status> Register(KinesisCall& call) {
+  const MessageView in = call.input();
+  RegisterConsumerRequest request{call.Stream(), in.String("ConsumerName"),
+                                  in.StringMap<Tags>("Tags")};
+  co_return co_await call.ReplyWith(
+      call.broker().consumers().Register(std::move(request), call.context()),
+      WriteRegistered);
 }
 
-void Deregister(KinesisCallPtr call) {
-  call->broker().consumers().Deregister(ConsumerOf(*call), kKinesisCallTimeout,
-                                        Acknowledge(call));
+Task<absl::Status> Deregister(KinesisCall& call) {
+  co_return co_await call.broker().consumers().Deregister(ConsumerOf(call),
+                                                          call.context());
 }
 
 void WriteDescription(const FoundConsumer& consumer, KinesisCall& call,
@@ -42,9 +46,10 @@ void WriteDescription(const FoundConsumer& consumer, KinesisCall& call,
   writer->EndMap();
 }
 
-void Describe(KinesisCallPtr call) {
-  call->broker().consumers().Describe(ConsumerOf(*call), kKinesisCallTimeout,
-                                      ReplyWith(call, WriteDescription));
+Task<absl::Status> Describe(KinesisCall& call) {
+  co_return co_await call.ReplyWith(
+      call.broker().consumers().Describe(ConsumerOf(call), call.context()),
+      WriteDescription);
 }
 
 void WriteList(const ListConsumersResponse& found, KinesisCall& call,
@@ -59,13 +64,13 @@ void WriteList(const ListConsumersResponse& found, KinesisCall& call,
   WriteNextToken(found.next_token, writer);
 }
 
-void ListAll(KinesisCallPtr call) {
-  const MessageView in = call->input();
-  call->broker().consumers().List({call->Stream(), in.String("NextToken"),
-                                   in.Integer("MaxResults").value_or(0),
-                                   in.Time("StreamCreationTimestamp")},
-                                  kKinesisCallTimeout,
-                                  ReplyWith(call, WriteList));
+Task<absl::Status> ListAll(KinesisCall& call) {
+  const MessageView in = call.input();
+  const ListConsumersRequest request{call.Stream(), in.String("NextToken"),
+                                     in.Integer("MaxResults").value_or(0),
+                                     in.Time("StreamCreationTimestamp")};
+  co_return co_await call.ReplyWith(
+      call.broker().consumers().List(request, call.context()), WriteList);
 }
 
 // The consumer by its ARN, or by its stream's ARN and its name.

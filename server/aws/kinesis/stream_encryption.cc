@@ -12,14 +12,14 @@ EncryptionRequest RequestOf(KinesisCall& call) {
           in.String("KeyId")};
 }
 
-void Start(KinesisCallPtr call) {
-  call->broker().settings().StartStreamEncryption(
-      RequestOf(*call), kKinesisCallTimeout, Acknowledge(call));
+Task<absl::Status> RunStartEncryption(KinesisCall& call) {
+  co_return co_await call.broker().settings().StartStreamEncryption(
+      RequestOf(call), call.context());
 }
 
-void Stop(KinesisCallPtr call) {
-  call->broker().settings().StopStreamEncryption(
-      RequestOf(*call), kKinesisCallTimeout, Acknowledge(call));
+Task<absl::Status> RunStopEncryption(KinesisCall& call) {
+  co_return co_await call.broker().settings().StopStreamEncryption(
+      RequestOf(call), call.context());
 }
 
 Shape EncryptionInput() {
@@ -31,11 +31,11 @@ Shape EncryptionInput() {
 }  // namespace
 
 KinesisOperation StartStreamEncryptionOperation() {
-  return {"StartStreamEncryption", EncryptionInput(), Start};
+  return {"StartStreamEncryption", EncryptionInput(), RunStartEncryption};
 }
 
 KinesisOperation StopStreamEncryptionOperation() {
-  return {"StopStreamEncryption", EncryptionInput(), Stop};
+  return {"StopStreamEncryption", EncryptionInput(), RunStopEncryption};
 }
 
 }  // namespace trireme

@@ -79,15 +79,15 @@ class ShardEventStream : public SubscriptionSink,
                          public HttpStreamWriter,
                          public std::enable_shared_from_this<ShardEventStream> {
  public:
-  explicit ShardEventStream(KinesisCallPtr call)
+  explicit ShardEventStream(KinesisCall call)
       : call_(std::move(call)),
-        gather_(GatherOf(call_->aws().exchange().request())) {}
+        gather_(GatherOf(call_.aws().exchange()->request())) {}
 
   void Begin(const SubscribeToShardRequest& request) {
     self_ = shared_from_this();
     absl::StatusOr<std::shared_ptr<Subscription>> subscription =
-        call_->broker().subscriptions().Subscribe(request, kKinesisCallTimeout,
-                                                  this);
+        call_.broker().subscriptions().Subscribe(request, this,
+                                                 call_.context());
     if (subscription.ok()) {
       subscription_ = *std::move(subscription);
     } else {
@@ -98,7 +98,7 @@ class ShardEventStream : public SubscriptionSink,
   // SubscriptionSink
   void Write(SubscriptionEvent event) override {
     if (!std::exchange(begun_, true)) {
-      HttpResponse head = call_->aws().StreamHead(kEventStreamContentType);
+      HttpResponse head = call_.aws().StreamHead(kEventStreamContentType);
       // nginx would hold events back until it has some kilobytes.
       head.headers.push_back({"x-accel-buffering", "no"});
       head.body = InitialResponse();
@@ -109,7 +109,7 @@ class ShardEventStream : public SubscriptionSink,
 
   void Finish(absl::Status status) override {
     const std::shared_ptr<ShardEventStream> last = std::move(self_);
-    if (!begun_) return call_->Fail(status);
+    if (!begun_) return call_.Fail(status);
     if (abandoned_) return;
     const AwsError error = status.ok() ? AwsError() : ToAwsError(status);
     // What the API has no exception for only ends the stream: clients subscribe
@@ -130,7 +130,7 @@ class ShardEventStream : public SubscriptionSink,
   uint64_t CopiedBytes(const RecordRun& records) const override {
     return EventJsonBytes(records);
   }
-  absl::Status CheckAccess() const override { return call_->CheckAccess(); }
+  absl::Status CheckAccess() const override { return call_.CheckAccess(); }
 
   void Abandon() override {
     abandoned_ = true;
@@ -148,9 +148,9 @@ class ShardEventStream : public SubscriptionSink,
   }
 
  private:
-  HttpExchange& exchange() { return call_->aws().exchange(); }
+  HttpExchange& exchange() { return *call_.aws().exchange(); }
 
-  const KinesisCallPtr call_;
+  KinesisCall call_;
   const absl::Duration gather_;
   std::shared_ptr<ShardEventStream> self_;  // Null once finished.
   // Owned by the connection's thread.
@@ -161,18 +161,19 @@ class ShardEventStream : public SubscriptionSink,
   std::atomic<bool> ending_{false};  // With an exception, which is written.
 };
 
-void RunSubscribeToShard(KinesisCallPtr call) {
-  const MessageView in = call->input();
+Task<absl::Status> RunSubscribeToShard(KinesisCall& call) {
+  const MessageView in = call.input();
   const auto position = in.Structure("StartingPosition");
   SubscribeToShardRequest request;
-  request.stream = call->Stream();
+  request.stream = call.Stream();
   request.shard_id = in.String("ShardId");
   request.position =
       PositionOf(position->String("Type"), position->String("SequenceNumber"),
                  position->Time("Timestamp"));
-  request.consumer_arn = call->target().consumer_arn;
+  request.consumer_arn = call.target().consumer_arn;
   request.dry_run = in.Boolean("DryRun");
-  std::make_shared<ShardEventStream>(std::move(call))->Begin(request);
+  std::make_shared<ShardEventStream>(call.Detach())->Begin(request);
+  co_return absl::OkStatus();
 }
 
 }  // namespace

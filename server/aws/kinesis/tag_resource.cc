@@ -1,3 +1,5 @@
+#include <utility>
+
 #include "server/aws/kinesis/operations.h"
 #include "server/aws/kinesis/shapes.h"
 #include "server/streams/admin/resource_operations.h"
@@ -5,11 +7,11 @@
 namespace trireme {
 namespace {
 
-void RunTagResource(KinesisCallPtr call) {
-  const MessageView in = call->input();
-  call->broker().resources().AddTags(
-      {call->Stream(), in.StringMap<Tags>("Tags")}, kKinesisCallTimeout,
-      Acknowledge(call));
+Task<absl::Status> RunTagResource(KinesisCall& call) {
+  const MessageView in = call.input();
+  AddTagsRequest request{call.Stream(), in.StringMap<Tags>("Tags")};
+  co_return co_await call.broker().resources().AddTags(std::move(request),
+                                                       call.context());
 }
 
 }  // namespace

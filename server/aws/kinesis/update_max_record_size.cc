@@ -6,10 +6,11 @@
 namespace trireme {
 namespace {
 
-void RunUpdateMaxRecordSize(KinesisCallPtr call) {
-  call->broker().settings().UpdateMaxRecordSize(
-      {call->Stream(), *call->input().Integer("MaxRecordSizeInKiB")},
-      kKinesisCallTimeout, Acknowledge(call));
+Task<absl::Status> RunUpdateMaxRecordSize(KinesisCall& call) {
+  const UpdateMaxRecordSizeRequest request{
+      call.Stream(), *call.input().Integer("MaxRecordSizeInKiB")};
+  co_return co_await call.broker().settings().UpdateMaxRecordSize(
+      request, call.context());
 }
 
 }  // namespace

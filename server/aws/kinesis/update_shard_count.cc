@@ -14,10 +14,12 @@ void WriteUpdateShardCount(const UpdateShardCountResponse& update,
   writer->Key("TargetShardCount").Integer(update.target_shard_count);
 }
 
-void RunUpdateShardCount(KinesisCallPtr call) {
-  call->broker().reshards().UpdateShardCount(
-      {call->Stream(), *call->input().Integer("TargetShardCount")},
-      kKinesisCallTimeout, ReplyWith(call, WriteUpdateShardCount));
+Task<absl::Status> RunUpdateShardCount(KinesisCall& call) {
+  const UpdateShardCountRequest request{
+      call.Stream(), *call.input().Integer("TargetShardCount")};
+  co_return co_await call.ReplyWith(
+      call.broker().reshards().UpdateShardCount(request, call.context()),
+      WriteUpdateShardCount);
 }
 
 }  // namespace

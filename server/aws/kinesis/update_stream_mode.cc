@@ -7,13 +7,14 @@
 namespace trireme {
 namespace {
 
-void RunUpdateStreamMode(KinesisCallPtr call) {
-  const MessageView in = call->input();
-  call->broker().capacity().UpdateStreamMode(
-      {call->Stream(),
-       StreamModeNamed(in.Structure("StreamModeDetails")->String("StreamMode")),
-       in.Integer("WarmThroughputMiBps")},
-      kKinesisCallTimeout, Acknowledge(call));
+Task<absl::Status> RunUpdateStreamMode(KinesisCall& call) {
+  const MessageView in = call.input();
+  const UpdateStreamModeRequest request{
+      call.Stream(),
+      StreamModeNamed(in.Structure("StreamModeDetails")->String("StreamMode")),
+      in.Integer("WarmThroughputMiBps")};
+  co_return co_await call.broker().capacity().UpdateStreamMode(request,
+                                                               call.context());
 }
 
 }  // namespace

@@ -6,11 +6,13 @@
 namespace trireme {
 namespace {
 
-void RunUpdateStreamRecordDistributionStrategy(KinesisCallPtr call) {
-  call->broker().capacity().UpdateRecordDistribution(
-      {call->Stream(), RecordDistributionNamed(
-                           call->input().String("RecordDistributionStrategy"))},
-      kKinesisCallTimeout, Acknowledge(call));
+Task<absl::Status> RunUpdateStreamRecordDistributionStrategy(
+    KinesisCall& call) {
+  const UpdateRecordDistributionRequest request{
+      call.Stream(), RecordDistributionNamed(
+                         call.input().String("RecordDistributionStrategy"))};
+  co_return co_await call.broker().capacity().UpdateRecordDistribution(
+      request, call.context());
 }
 
 }  // namespace

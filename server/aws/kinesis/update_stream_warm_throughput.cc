@@ -13,10 +13,12 @@ void WriteUpdateStreamWarmThroughput(const UpdateWarmThroughputResponse& update,
   WriteWarmThroughput(update.warm, writer);
 }
 
-void RunUpdateStreamWarmThroughput(KinesisCallPtr call) {
-  call->broker().capacity().UpdateWarmThroughput(
-      {call->Stream(), *call->input().Integer("WarmThroughputMiBps")},
-      kKinesisCallTimeout, ReplyWith(call, WriteUpdateStreamWarmThroughput));
+Task<absl::Status> RunUpdateStreamWarmThroughput(KinesisCall& call) {
+  const UpdateWarmThroughputRequest request{
+      call.Stream(), *call.input().Integer("WarmThroughputMiBps")};
+  co_return co_await call.ReplyWith(
+      call.broker().capacity().UpdateWarmThroughput(request, call.context()),
+      WriteUpdateStreamWarmThroughput);
 }
 
 }  // namespace

@@ -19,6 +19,7 @@
 #include "server/aws/protocol/aws_error.h"
 #include "server/aws/protocol/message_format.h"
 #include "server/aws/protocol/put_records_scanner.h"
+#include "server/base/api/task.h"
 #include "server/base/metrics/call_metrics.h"
 
 namespace trireme {
@@ -49,7 +50,7 @@ class AwsCall {
   const Caller& caller() const { return caller_; }
   // Before the call is given to its service.
   void set_caller(Caller caller) { caller_ = std::move(caller); }
-  HttpExchange& exchange() { return *exchange_; }
+  const std::shared_ptr<HttpExchange>& exchange() { return exchange_; }
 
   // From now on it takes time, which ends with the answer, or with its head.
   void Measure(OperationMetrics* metrics) { timer_ = CallTimer(metrics); }
@@ -86,8 +87,8 @@ class AwsApi {
   virtual bool Has(absl::string_view operation) const = 0;
   // What to say of an operation that it does not have; may be nothing.
   virtual std::string WhyNot(absl::string_view operation) const = 0;
-  // Called on a connection's thread; must not block.
-  virtual void Run(std::shared_ptr<AwsCall> call) = 0;
+  // Starts on a connection's thread; must not block.
+  virtual Task<> Run(std::shared_ptr<AwsCall> call) = 0;
 };
 
 }  // namespace trireme

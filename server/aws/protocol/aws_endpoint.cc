@@ -157,7 +157,7 @@ void AwsEndpoint::Serve(std::shared_ptr<HttpExchange> exchange) {
 }
 
 void AwsEndpoint::Run(AwsApi* api, std::shared_ptr<AwsCall> call) const {
-  const HttpRequest& request = call->exchange().request();
+  const HttpRequest& request = call->exchange()->request();
   if (checks_.identify != nullptr) {
     const AwsOr<Caller> caller =
         checks_.identify(request, RequestId::OfCaller(call->request_id()));
@@ -168,7 +168,7 @@ void AwsEndpoint::Run(AwsApi* api, std::shared_ptr<AwsCall> call) const {
   if (const auto refused = checks_.signature_shape(request)) {
     return call->Fail(*refused);
   }
-  api->Run(std::move(call));
+  Start(api->Run(std::move(call)));
 }
 
 }  // namespace trireme

@@ -58,7 +58,7 @@ std::string SessionXml(const RoleSession& session, const Account& account) {
 
 }  // namespace
 
-// One request. Succeed or Fail ends it.
+// One request. End or Fail ends it.
 class StsService::Call {
  public:
   explicit Call(std::shared_ptr<HttpExchange> exchange)
@@ -68,10 +68,11 @@ class StsService::Call {
   RequestId id() const { return RequestId::OfCaller(id_); }
   void Measure(OperationMetrics* metrics) { timer_ = CallTimer(metrics); }
 
-  void Succeed(absl::string_view action, absl::string_view result) {
+  void End(absl::string_view action, const AwsOr<std::string>& result) {
+    if (!result.ok()) return Fail(result.error());
     timer_.End("", id_);
     Respond(200, absl::StrCat("<", action, "Response xmlns=\"", kStsNamespace,
-                              "\"><", action, "Result>", result, "</", action,
+                              "\"><", action, "Result>", *result, "</", action,
                               "Result><ResponseMetadata>",
                               XmlElement("RequestId", id_),
                               "</ResponseMetadata></", action, "Response>"));
@@ -81,25 +82,23 @@ class StsService::Call {
     Respond(error.http_status, QueryErrorXml(kStsNamespace, error));
   }
 
-  // Writes the audit log, and ends the call. `session` describes the login as
-  // far as it is verified, and may be null.
-  void EndLogin(Authorizer& authorizer, const std::string& role,
-                RoleSessionPtr session, const AwsError* error) {
+  // `session` describes the login as far as it is verified, and may be null.
+  // `error` is null if the login has succeeded.
+  void AuditLogin(Authorizer& authorizer, const std::string& role,
+                  RoleSessionPtr session, const AwsError* error) const {
     Caller caller{.port = Port::kAws,
                   .address = request().address,
                   .secure = true,
                   .request_id = id(),
                   .session = std::move(session)};
     if (error != nullptr) {
-      authorizer.AuditLogin(
+      return authorizer.AuditLogin(
           caller, role,
           MakeError(ErrorReason::kUnauthenticated,
                     absl::StrCat(error->code, ": ", error->message)));
-      return Fail(*error);
     }
     caller.access_key_id = caller.session->key.id;
     authorizer.AuditLogin(caller, role, absl::OkStatus());
-    Succeed(kAssumeRole, SessionXml(*caller.session, authorizer.account()));
   }
 
  private:
@@ -131,10 +130,14 @@ void StsService::RefreshIssuers() {
 void StsService::Stop() { pool_.Stop(); }
 
 void StsService::Serve(std::shared_ptr<HttpExchange> exchange) {
-  const auto call = std::make_shared<Call>(std::move(exchange));
-  const HttpRequest& request = call->request();
+  Start(Run(std::move(exchange)));
+}
+
+Task<> StsService::Run(std::shared_ptr<HttpExchange> exchange) {
+  Call call(std::move(exchange));
+  const HttpRequest& request = call.request();
   if (request.body.size() > kStsFormBytesMax) {
-    return call->Fail(
+    co_return call.Fail(
         {413, "ValidationError",
          absl::StrCat("the request is ", request.body.size(),
                       " bytes; the limit is ", kStsFormBytesMax)});
@@ -147,26 +150,30 @@ void StsService::Serve(std::shared_ptr<HttpExchange> exchange) {
   }
   const std::string action = form["Action"];
   if (action != kAssumeRole && action != kGetIdentity) {
-    return call->Fail(
+    co_return call.Fail(
         {400, "InvalidAction",
          absl::StrCat("unsupported STS action '", action.substr(0, 64),
                       "': Trireme serves only ", kGetIdentity, " and ",
                       kAssumeRole)});
   }
-  call->Measure(served_->calls().Of(action));
+  call.Measure(served_->calls().Of(action));
   const absl::StatusOr<Broker*> broker = served_->Get();
-  if (!broker.ok()) return call->Fail(ToAwsError(broker.status()));
-  if (action == kGetIdentity) return GetCallerIdentity(*call, **broker);
-  StartLogin(call, *broker, std::move(form));
+  if (!broker.ok()) co_return call.Fail(ToAwsError(broker.status()));
+  if (action == kGetIdentity)
+    co_return call.End(action, GetCallerIdentity(call, **broker));
+  const AwsOr<std::string> session =
+      co_await LogIn(call, **broker, std::move(form));
+  call.End(action, session);
 }
 
-void StsService::GetCallerIdentity(Call& call, Broker& broker) const {
+AwsOr<std::string> StsService::GetCallerIdentity(const Call& call,
+                                                 Broker& broker) const {
   const AwsOr<Caller> caller = identify_(call.request(), call.id());
-  if (!caller.ok()) return call.Fail(InStsTerms(caller.error()));
+  if (!caller.ok()) return InStsTerms(caller.error());
   Authorizer& authorizer = broker.authorizer();
   const absl::Status allowed = authorizer.Check(
       *caller, DeclaredOperation("sts:GetCallerIdentity"), AccessTarget());
-  if (!allowed.ok()) return call.Fail(InStsTerms(ToAwsError(allowed)));
+  if (!allowed.ok()) return InStsTerms(ToAwsError(allowed));
   // Where authentication is off, an unknown caller may do what root may.
   const std::string& account = broker.account().id;
   std::string arn = absl::StrCat("arn:aws:iam::", account, ":root");
@@ -177,52 +184,50 @@ void StsService::GetCallerIdentity(Call& call, Broker& broker) const {
                   ? user->name
                   : absl::StrCat(user->name, ":", caller->session->name);
   }
-  call.Succeed(kGetIdentity, absl::StrCat(XmlElement("Arn", arn),
-                                          XmlElement("UserId", user_id),
-                                          XmlElement("Account", account)));
+  return absl::StrCat(XmlElement("Arn", arn), XmlElement("UserId", user_id),
+                      XmlElement("Account", account));
 }
 
-void StsService::StartLogin(const std::shared_ptr<Call>& call, Broker* broker,
-                            FormFields form) {
-  if (!call->request().secure) {
-    return call->Fail({403, "AccessDenied",
+Task<AwsOr<std::string>> StsService::LogIn(const Call& call, Broker& broker,
+                                           FormFields form) {
+  if (!call.request().secure) {
+    co_return AwsError{403, "AccessDenied",
                        "AssumeRoleWithWebIdentity requires TLS, because it "
-                       "transmits secrets; use an https:// endpoint"});
+                       "transmits secrets; use an https:// endpoint"};
   }
-  if (!AdmitLogin(call->request().address)) return call->Fail(Throttled());
+  if (!AdmitLogin(call.request().address)) co_return Throttled();
   const AwsOr<LoginRequest> request =
-      ParseLogin(std::move(form), broker->account());
-  if (!request.ok()) return call->Fail(request.error());
-  WorkPool::Job job = [this, call, broker, request = *request] {
-    LogIn(call, broker, request);
-  };
-  if (!pool_.TrySchedule(job)) call->Fail(Throttled());
-}
+      ParseLogin(std::move(form), broker.account());
+  if (!request.ok()) co_return request.error();
+  const bool has_entered = co_await pool_.TryEnter();
+  if (!has_entered) co_return Throttled();
 
-void StsService::LogIn(const std::shared_ptr<Call>& call, Broker* broker,
-                       const LoginRequest& request) {
+  Authorizer& authorizer = broker.authorizer();
   const AwsOr<IdentityToken> token =
-      VerifyToken(request.token, issuers_, absl::Now());
-  if (!token.ok())
-    return call->EndLogin(broker->authorizer(), request.role, nullptr,
-                          &token.error());
+      VerifyToken(request->token, issuers_, absl::Now());
+  if (!token.ok()) {
+    call.AuditLogin(authorizer, request->role, nullptr, &token.error());
+    co_return token.error();
+  }
   // The role may have been created or changed a moment ago, through another
   // node.
-  broker->access().Read(
-      kLoginTimeout,
-      [call, broker, request, token = *token](
-          const absl::StatusOr<AccessOperations::DirectoryPtr>& known) {
-        if (!known.ok()) return call->Fail(ToAwsError(known.status()));
-        const AwsOr<RoleSession> session =
-            AssumeRole(request, token, **known, broker->clock()->WallNow());
-        const RoleSession attempt{
-            .name = request.session_name,
-            .identity = {.issuer = token.issuer, .subject = token.subject}};
-        call->EndLogin(
-            broker->authorizer(), request.role,
-            std::make_shared<RoleSession>(session.ok() ? *session : attempt),
-            session.ok() ? nullptr : &session.error());
-      });
+  const RequestContext context(broker.clock(), kLoginTimeout);
+  const absl::StatusOr<AccessOperations::DirectoryPtr> known =
+      co_await broker.access().Read(context);
+  if (!known.ok()) co_return ToAwsError(known.status());
+  const AwsOr<RoleSession> session =
+      AssumeRole(*request, *token, **known, broker.clock()->WallNow());
+  if (!session.ok()) {
+    const RoleSession attempt{
+        .name = request->session_name,
+        .identity = {.issuer = token->issuer, .subject = token->subject}};
+    call.AuditLogin(authorizer, request->role,
+                    std::make_shared<RoleSession>(attempt), &session.error());
+    co_return session.error();
+  }
+  call.AuditLogin(authorizer, request->role,
+                  std::make_shared<RoleSession>(*session), nullptr);
+  co_return SessionXml(*session, authorizer.account());
 }
 
 bool StsService::AdmitLogin(const std::string& address) {

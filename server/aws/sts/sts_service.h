@@ -20,6 +20,7 @@
 #include "server/aws/protocol/aws_error.h"
 #include "server/aws/sts/token_issuers.h"
 #include "server/aws/sts/web_identity_login.h"
+#include "server/base/api/task.h"
 #include "server/base/api/work_pool.h"
 #include "server/broker/served_broker.h"
 
@@ -49,11 +50,11 @@ class StsService : public HttpService {
  private:
   class Call;
 
-  void GetCallerIdentity(Call& call, Broker& broker) const;
-  void StartLogin(const std::shared_ptr<Call>& call, Broker* broker,
-                  FormFields form);
-  void LogIn(const std::shared_ptr<Call>& call, Broker* broker,
-             const LoginRequest& request);
+  Task<> Run(std::shared_ptr<HttpExchange> exchange);
+  // Each returns the XML of its action's result.
+  AwsOr<std::string> GetCallerIdentity(const Call& call, Broker& broker) const;
+  Task<AwsOr<std::string>> LogIn(const Call& call, Broker& broker,
+                                 FormFields form);
   bool AdmitLogin(const std::string& address);
 
   // Set at construction.

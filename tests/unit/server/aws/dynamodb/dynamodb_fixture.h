@@ -4,8 +4,6 @@
 #define TRIREME_TESTS_UNIT_SERVER_AWS_DYNAMODB_DYNAMODB_FIXTURE_H_
 
 #include <algorithm>
-#include <memory>
-#include <optional>
 #include <string>
 
 #include "gtest/gtest.h"
@@ -26,24 +24,19 @@ class DynamoDbTest : public ::testing::Test {
     }
     std::string message() const { return body.value("message", ""); }
   };
-  using Pending = std::shared_ptr<std::optional<Answer>>;
+  using Pending = TestNode::Pending<Answer>;
 
   // Begins a call; its answer comes when the node has settled.
   Pending Begin(const std::string& operation, std::string body) {
     // Line breaks are only of the tests' sources.
     std::replace(body.begin(), body.end(), '\n', ' ');
-    auto pending = std::make_shared<std::optional<Answer>>();
-    service_.Serve(operation, Json::parse(body), [pending](Answer answer) {
-      EXPECT_FALSE(pending->has_value()) << "answered twice";
-      *pending = std::move(answer);
-    });
-    return pending;
+    return TestNode::Begin(
+        service_.Serve(operation, Json::parse(body), node_.Context()));
   }
   Reply Take(const Pending& pending) {
-    node_.Settle();
-    EXPECT_TRUE(pending->has_value()) << "not answered";
-    if (!pending->has_value()) return {};
-    return {(*pending)->status, Json::parse((*pending)->body)};
+    const Answer answer = node_.Take(pending);
+    if (!pending.answered()) return {};
+    return {answer.status, Json::parse(answer.body)};
   }
   Reply Call(const std::string& operation, const std::string& body) {
     return Take(Begin(operation, body));

@@ -109,13 +109,10 @@ class KinesisTest : public ::testing::Test {
 
   // The id of a key of the user ann, who may do what the policy says.
   std::string MakeKeyOfAnn(const std::string& policy) {
-    TestNode::Answer<bool> put;
-    node_.broker.access().PutUser("ann", policy, TestNode::kTimeout,
-                                  put.Callback());
-    EXPECT_OK(node_.Take(put));
-    TestNode::Answer<AccessKey> key;
-    node_.broker.access().CreateKey("ann", TestNode::kTimeout, key.Callback());
-    const absl::StatusOr<AccessKey> made = node_.Take(key);
+    AccessOperations& access = node_.broker.access();
+    EXPECT_OK(node_.Run(access.PutUser("ann", policy, node_.Context())));
+    const absl::StatusOr<AccessKey> made =
+        node_.Run(access.CreateKey("ann", node_.Context()));
     EXPECT_OK(made);
     return made.ok() ? made->id : "";
   }
