@@ -110,7 +110,8 @@ absl::StatusOr<BackupPosition> GroupBackups::Read(
   }
   // After a restart, the catalog here may not have reached its level again.
   if (catalog_->format_level() < kExactLinkFormatLevel)
-    RETURN_IF_ERROR(WaitUntilFresh(kMetaGroup));
+    RETURN_IF_ERROR(
+        Await(PassBarrier(replicas_, kMetaGroup, BackupStepContext())));
   const bool has_exact_links =
       std::min(format_level, catalog_->format_level()) >= kExactLinkFormatLevel;
   ASSIGN_OR_RETURN(

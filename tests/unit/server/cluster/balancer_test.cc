@@ -34,7 +34,8 @@ class BalancerTest : public ::testing::Test {
   }
 
   TestNode node_;
-  Balancer balancer_{&node_.broker.balance(), &node_.replicas, &node_.timers};
+  Balancer balancer_{&node_.broker.balance(), &node_.replicas, &node_.timers,
+                     &node_.clock};
 };
 
 TEST_F(BalancerTest, BusyShardsPartByThemselves) {

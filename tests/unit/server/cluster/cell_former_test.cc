@@ -30,7 +30,8 @@ class CellFormerTest : public ::testing::Test {
   TestNode node_;
   bool is_enabled_ = true;
   CellFormer former_{&node_.broker.group_growth(), &node_.replicas,
-                     &node_.timers, [this] { return is_enabled_; }};
+                     &node_.timers, &node_.clock,
+                     [this] { return is_enabled_; }};
 };
 
 TEST_F(CellFormerTest, ItAddsNoCellWhileItIsDisabled) {

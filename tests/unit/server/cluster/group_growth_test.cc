@@ -15,10 +15,7 @@ class GroupGrowthTest : public ::testing::Test {
       known.report.incarnation = 100 + known.report.node.value();
   }
   absl::StatusOr<uint32_t> Add(uint32_t count) {
-    TestNode::Answer<uint32_t> answer;
-    node_.broker.group_growth().Add(count, TestNode::kTimeout,
-                                    answer.Callback());
-    return node_.Take(answer);
+    return node_.Run(node_.broker.group_growth().Add(count, node_.Context()));
   }
   absl::Status AddCellOf(const std::vector<uint32_t>& ids) {
     std::vector<WaitingNode>& waiting =
@@ -29,10 +26,8 @@ class GroupGrowthTest : public ::testing::Test {
       waiting.push_back({NodeId(id), zones[(id - 1) % 3],
                          absl::StrCat("host-", id, ":7425"), 100 + id});
     }
-    TestNode::Answer<uint32_t> answer;
-    node_.broker.group_growth().AddCell(1, TestNode::kTimeout,
-                                        answer.Callback());
-    return node_.Take(answer).status();
+    return node_.Run(node_.broker.group_growth().AddCell(1, node_.Context()))
+        .status();
   }
   // The nodes of another cell are known by what they say of themselves.
   void HearOf(const std::vector<uint32_t>& ids) {
@@ -42,13 +37,8 @@ class GroupGrowthTest : public ::testing::Test {
     }
   }
   absl::Status Remove(uint32_t cell) {
-    TestNode::Answer<uint32_t> answer;
-    node_.broker.group_growth().SetCellState(
-        cell, CellState::kRemoved, TestNode::kTimeout,
-        [done = answer.Callback()](const absl::Status& status) mutable {
-          status.ok() ? done(0u) : done(status);
-        });
-    return node_.Take(answer).status();
+    return node_.Run(node_.broker.group_growth().SetCellState(
+        cell, CellState::kRemoved, node_.Context()));
   }
   const Catalog& catalog() { return node_.replica.state().catalog(); }
 

@@ -40,11 +40,8 @@ TEST(KeptNodesTest, OnlyWhatThisClusterHasSaidCounts) {
 TEST(ReplaceNodeTest, ARepeatedCallSucceedsOnlyAfterAReadBarrier) {
   TestNode node;
   const auto replace = [&node] {
-    absl::Status status = absl::InternalError("not answered");
-    node.broker.nodes().Replace(NodeId(3), "d:1", TestNode::kTimeout,
-                                [&](const absl::Status& got) { status = got; });
-    node.Settle();
-    return status;
+    return node.Run(
+        node.broker.nodes().Replace(NodeId(3), "d:1", node.Context()));
   };
   node.replicas.known[2].age = absl::Minutes(1);
   ASSERT_OK(replace());

@@ -34,13 +34,8 @@ class QueueKeeperTest : public ::testing::Test {
              /*replicas=*/nullptr, /*rates=*/nullptr, /*traffic=*/nullptr,
              &room_},
             100) {
-    absl::Notification created;
-    node_.broker.streams().CreateStream({"s", 2}, kTimeout,
-                                        [&created](const absl::Status& status) {
-                                          EXPECT_OK(status);
-                                          created.Notify();
-                                        });
-    created.WaitForNotification();
+    EXPECT_OK(
+        Await(node_.broker.streams().CreateStream({"s", 2}, node_.Context())));
     node_.lifecycle.RunOnce();
     stream_ = node_.replica.state().catalog().Find("s");
     v1::QueueRow row;
@@ -48,14 +43,8 @@ class QueueKeeperTest : public ::testing::Test {
     row.set_stream_id(stream_->id.value());
     row.mutable_settings()->set_visibility_timeout_s(30);
     row.mutable_settings()->set_receives_max(2);
-    absl::Notification added;
-    queues_.Add(
-        {"id", row}, [](const auto&) { return absl::OkStatus(); }, kTimeout,
-        [&added](const absl::Status& status) {
-          EXPECT_OK(status);
-          added.Notify();
-        });
-    added.WaitForNotification();
+    const auto allow = [](const auto&) { return absl::OkStatus(); };
+    EXPECT_OK(Await(queues_.Add({"id", row}, allow, node_.Context())));
   }
   ~QueueKeeperTest() override {
     if (keeper_ != nullptr) keeper_->Stop();
@@ -66,7 +55,7 @@ class QueueKeeperTest : public ::testing::Test {
   // Another node, as far as the journal knows.
   std::shared_ptr<QueueKeeper> TakeOver(absl::Duration takes = {}) {
     const Queue queue = *queues_.Find("id");
-    QueueSteps steps(queue.id, &queues_, &node_.replicas, &logs_);
+    QueueSteps steps(queue.id, &queues_, &node_.replicas, &logs_, &node_.clock);
     auto kept = TakeQueueOver(&steps, &node_.replicas, queue.row,
                               {GroupId(1), 48, node_.clock.WallNow()}, [] {
                                 return absl::StatusOr<QueueState>(QueueState());
@@ -81,11 +70,10 @@ class QueueKeeperTest : public ::testing::Test {
     keeper->Tend(queue.row.settings());
     return keeper;
   }
-  static v1::QueueReply Wait(
-      absl::FunctionRef<void(QueueKeeper::Replied)> call) {
+  static v1::QueueReply Wait(Task<v1::QueueReply> task) {
     v1::QueueReply reply;
     absl::Notification is_done;
-    call([&](v1::QueueReply answer) {
+    Start(std::move(task), [&](v1::QueueReply answer) {
       reply = std::move(answer);
       is_done.Notify();
     });
@@ -99,9 +87,7 @@ class QueueKeeperTest : public ::testing::Test {
     call.set_dead(dead);
     call.set_records_max(records_max);
     call.set_wait_ms(wait_ms);
-    return Wait([&](QueueKeeper::Replied done) {
-      keeper_->Receive(call, std::move(done));
-    });
+    return Wait(keeper_->Receive(call));
   }
   v1::QueueReply ReceiveFirst() {
     return Receive(/*dead=*/false, /*wait_ms=*/10'000, /*records_max=*/1);
@@ -113,9 +99,7 @@ class QueueKeeperTest : public ::testing::Test {
     call.set_dead(dead);
     for (const v1::ReceivedRecord& record : received.records())
       *call.add_deliveries() = record.delivery();
-    return Wait([&](QueueKeeper::Replied done) {
-      keeper_->Settle(call, std::move(done));
-    });
+    return Wait(keeper_->Settle(call));
   }
   static std::vector<std::string> DataIn(const v1::QueueReply& reply) {
     EXPECT_EQ(reply.error().reason(), 0u) << reply.error().message();
@@ -308,8 +292,7 @@ TEST_F(QueueKeeperTest, ARecordThatWasReceivedLateExpiresWithItsStream) {
   node_.clock.Advance(absl::Hours(2));
   keeper_->Tend(queues_.Find("id")->row.settings());
   const auto open = [this] {
-    const auto progress = Await<QueueProgress>(
-        [this](auto done) { keeper_->Inspect(std::move(done)); });
+    const auto progress = Await(keeper_->Inspect());
     return progress.counts.in_flight + progress.counts.to_give_again;
   };
   const absl::Time deadline = absl::Now() + kTimeout;

@@ -26,13 +26,10 @@ class RecordDecoderTest : public testing::Test {
     row.set_compatibility("NONE");
     const NewVersion version{"00112233-4455-6677-8899-aabbccddeeff", definition,
                              node_.clock.WallNow()};
-    TestNode::Answer<SchemaTable> answer;
-    registry_.Change(
-        [&](const SchemaTable& table) {
-          return CreateSchema(table, {"shop", "order"}, row, version);
-        },
-        TestNode::kTimeout, answer.Callback());
-    ASSERT_OK(node_.Take(answer));
+    const auto create = [&](const SchemaTable& table) {
+      return CreateSchema(table, {"shop", "order"}, row, version);
+    };
+    ASSERT_OK(node_.Run(registry_.Change(create, node_.Context())));
   }
   static std::string Glue(absl::string_view payload_hex) {
     return absl::HexStringToBytes(

@@ -244,10 +244,8 @@ TEST_F(RecordSearchTest, AKeyWithMostOfALightLoadIsTheHottest) {
   PutAggregate({"xx", "xx", "xx"});
   v1::SampleHotKeysRequest request;
   request.set_stream_name("s");
-  TestNode::Answer<v1::SampleHotKeysResponse> answer;
-  node_.broker.inspection().SampleHotKeys(request, TestNode::kTimeout,
-                                          answer.Callback());
-  const auto hot = node_.Take(answer);
+  const auto hot = node_.Run(
+      node_.broker.inspection().SampleHotKeys(request, node_.Context()));
   ASSERT_OK(hot);
   ASSERT_EQ(hot->keys_size(), 2);
   EXPECT_EQ(hot->keys(0).partition_key(), "member");
@@ -272,10 +270,10 @@ TEST_F(RecordSearchTest, AfterASplitTheLoadAndTheHotKeyAreThoseOfTheChild) {
     v1::GetStreamMetricsRequest request;
     request.set_stream_name("s");
     request.set_include_load(true);
-    TestNode::Answer<v1::GetStreamMetricsResponse> answer;
-    node_.broker.inspection().GetStreamMetrics(request, TestNode::kTimeout,
-                                               answer.Callback());
-    return node_.Take(answer)->shards();
+    return node_
+        .Run(node_.broker.inspection().GetStreamMetrics(request,
+                                                        node_.Context()))
+        ->shards();
   };
   shard_loads();  // It starts the measurement.
   node_.Advance(absl::Minutes(1));
@@ -289,10 +287,8 @@ TEST_F(RecordSearchTest, AfterASplitTheLoadAndTheHotKeyAreThoseOfTheChild) {
   EXPECT_FLOAT_EQ(loads[0].records_per_second(), 2);
   v1::SampleHotKeysRequest request;
   request.set_stream_name("s");
-  TestNode::Answer<v1::SampleHotKeysResponse> answer;
-  node_.broker.inspection().SampleHotKeys(request, TestNode::kTimeout,
-                                          answer.Callback());
-  const auto hot = node_.Take(answer);
+  const auto hot = node_.Run(
+      node_.broker.inspection().SampleHotKeys(request, node_.Context()));
   ASSERT_EQ(hot->keys_size(), 1);
   EXPECT_EQ(hot->keys(0).shard_id(), loads[0].shard_id());
 }
