@@ -14,7 +14,6 @@
 
 #include <optional>
 #include <type_traits>
-#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
