@@ -60,6 +60,8 @@ target_compile_options(trireme_warnings INTERFACE -Wall -Wextra
   $<$<BOOL:${TRIREME_WERROR}>:-Werror>
   # Current libraries deprecate calls that have no successor in Debian's.
   $<$<NOT:$<BOOL:${TRIREME_WERROR}>>:-Wno-deprecated-declarations>
+  # GCC takes each coroutine with a lambda in a unity build for a mistake.
+  $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>
   $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>)
 
 set(TRIREME_SANITIZE "" CACHE STRING "address,undefined or thread")

@@ -69,7 +69,7 @@ struct BrokerCore {
   Admission puts_admission;
   Admission reads_admission;
   MemoryBudget background_memory;
-  // Its callbacks run on the read pool, so only puts and reads may use it.
+  // Its tasks continue on the read pool, so only puts and reads may use it.
   Router router;
   WorkPool* const admin_pool;
   Router admin_router;

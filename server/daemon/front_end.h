@@ -146,11 +146,12 @@ class FrontEnd {
   const absl::Status& operations_status() const { return operations_status_; }
 
  private:
-  // Once this node has applied what the meta group has committed by now.
-  void AfterCatchUp(const std::function<void()>& then);
-  void OnCaughtUp();
-  void OpenGateAtFloor();
-  void CloseCluster();
+  RequestContext OwnRequest() const;
+  // Continues once this node has applied what the meta group has committed.
+  Task<> CatchUp();
+  Task<> EndKeyCatchUp();
+  Task<> OpenGateWhenReady();
+  Task<> CloseCluster();
   void ChangeKeyReport(absl::FunctionRef<void(KeyReport&)> change);
   void ReportLockedSecrets(const AccessDirectory& known);
   void WatchMasterKeys();

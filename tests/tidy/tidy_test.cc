@@ -8,6 +8,7 @@
 #include <regex>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "gtest/gtest.h"
@@ -246,6 +247,77 @@ TEST(TidyTest, FunctionsOfTheProductStayShort) {
       is_open = false;
       if (line != "}") continue;  // A type, a table or a namespace ends.
       EXPECT_LE(i - first + 1, kLinesMax) << file.path << ":" << first + 1;
+    }
+  }
+}
+
+// Removes the leading `if (...)`, `for (...)` and the like, unless they await.
+std::string WithoutConditions(std::string statement) {
+  static const std::regex head(R"(^[\s}]*(else\s+)?(if|for|while) \()");
+  for (std::smatch match; std::regex_search(statement, match, head);) {
+    size_t end = match.length();
+    for (int depth = 1; depth > 0 && end < statement.size(); ++end) {
+      if (statement[end] == '(') ++depth;
+      if (statement[end] == ')') --depth;
+    }
+    if (statement.find("co_await") < end) break;
+    statement.erase(0, end);
+  }
+  return statement;
+}
+
+// The last line of each statement with a co_await that GCC 12 may miscompile
+// (docs/internals/threads.md#coroutines).
+std::vector<size_t> RiskyAwaits(const std::vector<std::string>& lines) {
+  static const std::regex no_code(R"("(\\.|[^"\\])*"|\s*//.*)");
+  static const std::regex risky(
+      R"([{}?]|&&|\|\||co_await.*co_await|\b(if|for|while) \()");
+  std::vector<size_t> found;
+  std::string statement;
+  for (size_t i = 0; i < lines.size(); ++i) {
+    statement += std::regex_replace(lines[i], no_code, "");
+    if (statement.empty() ||
+        std::string_view(";{}").find(statement.back()) == std::string::npos)
+      continue;
+    // A line may also end within the parentheses of a call or a loop.
+    if (std::ranges::count(statement, '(') >
+            std::ranges::count(statement, ')') &&
+        statement.find("co_await") != std::string::npos)
+      continue;
+    if (statement.find("co_await") != std::string::npos &&
+        std::regex_search(WithoutConditions(statement), risky))
+      found.push_back(i + 1);
+    statement.clear();
+  }
+  return found;
+}
+
+TEST(TidyTest, RiskyAwaitsAreRecognized) {
+  const std::vector<std::string> lines = {
+      "if (a && b) co_await F(\"{\");  // {",
+      "co_await F({name});",
+      "Status s = co_await F(a ? b",
+      "                        : c);",
+      "if (co_await F()) return;",
+      "co_await F([name] {",
+      "  G(name);",
+      "});",
+      "A a{co_await F()};",
+      "for (A a : {b, c}) co_await F(a);"};
+  EXPECT_EQ(RiskyAwaits(lines), std::vector<size_t>({2, 4, 5, 8, 9}));
+}
+
+TEST(TidyTest, NoAwaitHasAFormThatGccMiscompiles) {
+  for (const SourceFile& file : Sources()) {
+    const auto awaits = [](const std::string& line) {
+      return line.find("co_await") != std::string::npos;
+    };
+    if (StartsWith(file.path, "tests/tidy/") ||
+        std::ranges::none_of(file.lines, awaits))
+      continue;
+    for (const size_t line : RiskyAwaits(file.lines)) {
+      ADD_FAILURE() << file.path << ":" << line
+                    << ": move the rest into variables before the co_await";
     }
   }
 }

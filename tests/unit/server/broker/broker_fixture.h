@@ -336,7 +336,7 @@ class TestNode {
   Result Take(Pending<Result> pending) {
     Settle();
     if (pending.answered()) return std::move(**pending.value);
-    if constexpr (std::is_constructible_v<Result, absl::Status>) {
+    if constexpr (std::is_convertible_v<absl::Status, Result>) {
       return absl::InternalError("not answered");
     } else {
       ADD_FAILURE() << "not answered";
