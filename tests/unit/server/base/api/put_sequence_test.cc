@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <thread>
@@ -19,11 +20,18 @@ using ::testing::IsEmpty;
 constexpr Routing kOld{StreamId(1), ShardIndex(0)};
 constexpr Routing kNew{StreamId(1), ShardIndex(2)};
 
+Task<> ProposeInTurn(PutSequence* sequence, uint64_t put, Routing routing,
+                     std::function<void()> propose) {
+  co_await sequence->AwaitTurn(put, routing);
+  propose();
+}
+
 class PutSequenceTest : public ::testing::Test {
  protected:
   bool Propose(uint64_t put, Routing routing) {
-    return sequence_->Propose(put, routing,
-                              [this, put] { proposed_.push_back(put); });
+    Start(ProposeInTurn(sequence_.get(), put, routing,
+                        [this, put] { proposed_.push_back(put); }));
+    return sequence_->IsProposed(put);
   }
   uint64_t Enter() { return sequence_->Enter(); }
 
@@ -101,21 +109,48 @@ TEST_F(PutSequenceTest, APutMayBeAnsweredWhileItIsProposed) {
   Enter();
   Enter();
   Enter();
-  sequence_->Propose(2, kOld, [this] {
+  Start(ProposeInTurn(sequence_.get(), 2, kOld, [this] {
     proposed_.push_back(2);
     sequence_->Leave(2);
     sequence_.reset();  // The caller is gone.
-  });
-  sequence_->Propose(1, kOld, [this] {
+  }));
+  Start(ProposeInTurn(sequence_.get(), 1, kOld, [this] {
     proposed_.push_back(1);
     sequence_->Leave(1);
-  });
-  sequence_->Propose(0, kOld, [this] {
+  }));
+  Start(ProposeInTurn(sequence_.get(), 0, kOld, [this] {
     proposed_.push_back(0);
     sequence_->Leave(0);
-  });
+  }));
   EXPECT_THAT(proposed_, ElementsAre(0, 1, 2));
   EXPECT_EQ(sequence_, nullptr);
+}
+
+TEST_F(PutSequenceTest, APutIsProposedFromItsTurnUntilItIsRecalledOrLeaves) {
+  EXPECT_EQ(sequence_->next_put(), 0u);
+  EXPECT_FALSE(sequence_->IsProposed(0));
+  Enter();
+  EXPECT_FALSE(sequence_->IsProposed(0));
+  // During its turn, it may not have reached every group yet.
+  Start(ProposeInTurn(sequence_.get(), 0, kOld,
+                      [this] { EXPECT_FALSE(sequence_->IsProposed(0)); }));
+  EXPECT_TRUE(sequence_->IsProposed(0));
+
+  Enter();
+  EXPECT_FALSE(Propose(1, kNew));
+  sequence_->Leave(0);
+  EXPECT_FALSE(sequence_->IsProposed(0));
+  EXPECT_TRUE(sequence_->IsProposed(1));
+  sequence_->Recall(1);
+  EXPECT_FALSE(sequence_->IsProposed(1));
+  EXPECT_TRUE(Propose(1, kNew));
+
+  EXPECT_EQ(sequence_->next_put(), 2u);
+  EXPECT_EQ(Enter(), 2u);
+  EXPECT_TRUE(Propose(2, kNew));
+  sequence_->Leave(2);  // An earlier put is still in flight.
+  EXPECT_FALSE(sequence_->IsProposed(2));
+  EXPECT_TRUE(sequence_->IsProposed(1));
 }
 
 TEST_F(PutSequenceTest, PutsToAnotherStreamDoNotWait) {
@@ -146,11 +181,11 @@ TEST(PutSequenceThreadsTest, WhatIsProposedByOneRoutingIsInOrder) {
   uint64_t left = 0;
   const auto propose = [&](uint64_t put) {
     const Routing routing{StreamId(1), ShardIndex(newest.load())};
-    sequence->Propose(put, routing, [&, put, routing] {
+    Start(ProposeInTurn(sequence.get(), put, routing, [&, put, routing] {
       absl::MutexLock lock(&mu);
       proposed.emplace_back(routing, put);
       answers.push_back(put);
-    });
+    }));
   };
   const auto answer = [&] {
     for (;;) {

@@ -34,18 +34,15 @@ class RateLimitsTest : public ::testing::Test {
     return {10'000, absl::OkStatus()};
   }
   absl::Status ListShards(const std::string& name) {
-    TestNode::Answer<ListShardsResponse> answer;
     ListShardsRequest request;
     request.stream.name = name;
-    node_.broker.streams().ListShards(request, TestNode::kTimeout,
-                                      answer.Callback());
-    return node_.Take(answer).status();
+    return node_
+        .Run(node_.broker.streams().ListShards(request, node_.Context()))
+        .status();
   }
   absl::Status DescribeLimits() {
-    TestNode::Answer<DescribeLimitsResponse> answer;
-    node_.broker.settings().DescribeLimits(TestNode::kTimeout,
-                                           answer.Callback());
-    return node_.Take(answer).status();
+    return node_.Run(node_.broker.settings().DescribeLimits(node_.Context()))
+        .status();
   }
 
   TestNode node_;
@@ -173,11 +170,8 @@ TEST_F(RateLimitsTest, ListShardsIsCountedByTheStream) {
 TEST_F(RateLimitsTest, AConsumerSubscribesOnceASecondToAShard) {
   const RateLimits limits(Limited().limits, Account(), &node_.replicas);
   const auto subscribe = [&](absl::string_view consumer) {
-    absl::Status status = absl::InternalError("not answered");
-    limits.EnterSubscribe(*stream_, stream_->shards[0], consumer,
-                          TestNode::kTimeout,
-                          [&](absl::Status got) { status = got; });
-    return status;
+    return node_.Run(limits.EnterSubscribe(*stream_, stream_->shards[0],
+                                           consumer, node_.Context()));
   };
   EXPECT_OK(subscribe("one"));
   EXPECT_OK(subscribe("two"));

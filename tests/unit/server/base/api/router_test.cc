@@ -59,22 +59,16 @@ TEST(RouterTest, AStreamIsFoundByItsIdAndNeverAnotherOfItsName) {
   TestNode node;
   const std::string id = StreamIdToString(node.CreateActive("s", 1)->id);
   const auto describe = [&](const StreamAddress& address) {
-    TestNode::Answer<StreamPtr> answer;
-    node.broker.streams().DescribeStreamSummary(address, TestNode::kTimeout,
-                                                answer.Callback());
-    return node.Take(answer);
+    return node.Run(
+        node.broker.streams().DescribeStreamSummary(address, node.Context()));
   };
   ASSERT_OK(describe({"", "", false, id}));
   ASSERT_OK(describe({"s", "", false, id}));
   EXPECT_EQ(ReasonOf(describe({"t", "", false, id}).status()),
             ErrorReason::kInvalidArgument);
   node.Advance(absl::Seconds(1));
-  absl::Status deleted = absl::InternalError("not answered");
-  node.broker.streams().DeleteStream(
-      {{"", "", false, id}}, TestNode::kTimeout,
-      [&](absl::Status status) { deleted = status; });
-  node.Settle();
-  ASSERT_OK(deleted);
+  ASSERT_OK(node.Run(node.broker.streams().DeleteStream({{"", "", false, id}},
+                                                        node.Context())));
   node.CreateActive("s", 1);
   EXPECT_EQ(ReasonOf(describe({"", "", false, id}).status()),
             ErrorReason::kResourceNotFound);
@@ -137,8 +131,8 @@ TEST(RouterTest, AStreamThatIsNotKnownHereIsLookedForAgainAfterABarrier) {
   };
   Router router(kAccount, &node.replica.state().catalog(), &node.replicas,
                 &node.read_pool);
-  TestNode::Answer<StreamPtr> answer;
-  router.Find(StreamRef{"late", {}}, "0", absl::Seconds(1), answer.Callback());
+  const auto answer =
+      node.Begin(router.Find(StreamRef{"late", {}}, "0", node.Context()));
   EXPECT_FALSE(answer.answered());
   const auto found = node.Take(answer);
   ASSERT_TRUE(found.ok()) << found.status();
@@ -149,9 +143,8 @@ TEST(RouterTest, AStreamThatDoesNotExistIsNotFound) {
   TestNode node;
   Router router(kAccount, &node.replica.state().catalog(), &node.replicas,
                 &node.read_pool);
-  TestNode::Answer<StreamPtr> answer;
-  router.Find(StreamRef{"none", {}}, "0", absl::Seconds(1), answer.Callback());
-  const auto found = node.Take(answer);
+  const auto found =
+      node.Run(router.Find(StreamRef{"none", {}}, "0", node.Context()));
   EXPECT_EQ(ReasonOf(found.status()), ErrorReason::kResourceNotFound);
   EXPECT_EQ(found.status().message(),
             "Stream none under account 123456789012 not found.");
@@ -162,9 +155,9 @@ TEST(RouterTest, WithoutALeaderOfTheMetaGroupTheErrorSaysSo) {
   node.replicas.barrier_status = MakeError(ErrorReason::kNoLeader, "no leader");
   Router router(kAccount, &node.replica.state().catalog(), &node.replicas,
                 &node.read_pool);
-  TestNode::Answer<StreamPtr> answer;
-  router.Find(StreamRef{"none", {}}, "0", absl::Seconds(1), answer.Callback());
-  EXPECT_EQ(ReasonOf(node.Take(answer).status()), ErrorReason::kNoLeader);
+  const auto found =
+      node.Run(router.Find(StreamRef{"none", {}}, "0", node.Context()));
+  EXPECT_EQ(ReasonOf(found.status()), ErrorReason::kNoLeader);
 }
 
 }  // namespace

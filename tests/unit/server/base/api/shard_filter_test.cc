@@ -34,10 +34,8 @@ class ShardFilterTest : public ::testing::Test {
     node_.Settle();
   }
   absl::StatusOr<ListShardsResponse> List(const ListShardsRequest& request) {
-    TestNode::Answer<ListShardsResponse> answer;
-    node_.broker.streams().ListShards(request, TestNode::kTimeout,
-                                      answer.Callback());
-    return node_.Take(answer);
+    return node_.Run(
+        node_.broker.streams().ListShards(request, node_.Context()));
   }
   // The numbers of all shards the filter shows, by pages of one.
   std::vector<uint32_t> Shown(const ShardFilter& filter) {

@@ -12,12 +12,7 @@ using ::testing::HasSubstr;
 
 class UpgradeTest : public ::testing::Test {
  protected:
-  absl::Status Finish() {
-    absl::Status finished = absl::InternalError("not answered");
-    upgrade().Finish(TestNode::kTimeout,
-                     [&](const absl::Status& got) { finished = got; });
-    return finished;
-  }
+  absl::Status Finish() { return node_.Run(upgrade().Finish(node_.Context())); }
   uint32_t level() {
     return node_.replica.state().catalog().account().format_level;
   }
@@ -29,11 +24,11 @@ class UpgradeTest : public ::testing::Test {
         .Check(do_what, kFormatLevel);
   }
   void BeginCreation() {
-    node_.broker.streams().CreateStream({"first", 1}, TestNode::kTimeout,
-                                        [this](const absl::Status& status) {
-                                          EXPECT_OK(status);
-                                          created_at_ = level();
-                                        });
+    Start(node_.broker.streams().CreateStream({"first", 1}, node_.Context()),
+          [this](const absl::Status& status) {
+            EXPECT_OK(status);
+            created_at_ = level();
+          });
     node_.Settle();
   }
   Upgrade& upgrade() { return node_.broker.upgrade(); }

@@ -79,7 +79,7 @@ class LaggingReplicaTest : public ::testing::Test, public AppliedObserver {
   }
   std::shared_ptr<Subscription> Subscribe() {
     auto subscription = follower_.broker.subscriptions().Subscribe(
-        {{"s", ""}, "0", {kTrimHorizon}}, TestNode::kTimeout, &sink_);
+        {{"s", ""}, "0", {kTrimHorizon}}, &sink_, follower_.Context());
     EXPECT_OK(subscription);
     return *subscription;
   }
@@ -97,13 +97,10 @@ class LaggingReplicaTest : public ::testing::Test, public AppliedObserver {
     return data;
   }
   LookedUp LookUp(const QueuePlace& place) {
-    LookedUp result;
-    QueueLookup(&follower_.replica.state().catalog(), &reader_,
-                &follower_.replicas, &follower_.read_pool, &follower_.read_pool)
-        .Find(stream()->id, {place}, 1 << 20,
-              [&result](LookedUp found) { result = std::move(found); });
-    follower_.Settle();
-    return result;
+    const QueueLookup lookup(&follower_.replica.state().catalog(), &reader_,
+                             &follower_.replicas, &follower_.read_pool,
+                             &follower_.read_pool, &follower_.clock);
+    return follower_.Run(lookup.Find(stream()->id, {place}, 1 << 20));
   }
 
   Sink sink_;
@@ -204,10 +201,10 @@ TEST_F(LaggingReplicaTest, AnOldCatalogDoesNotLetRecordsExpire) {
   Put("kept");
   CatchUp(kMetaGroup);
   CatchUp(first_);
-  leader_.broker.retention().Increase(
-      {{"s", ""}, 48}, TestNode::kTimeout,
-      [](const absl::Status& raised) { EXPECT_OK(raised); });
+  const auto raised = leader_.Begin(
+      leader_.broker.retention().Increase({{"s", ""}, 48}, leader_.Context()));
   leader_.Advance(absl::Seconds(1));
+  EXPECT_OK(leader_.Take(raised));
   follower_.clock.JumpWall(absl::Hours(25));
   follower_.replicas.barrier_status = MakeError(ErrorReason::kNoLeader, "none");
   EXPECT_EQ(Read(0).outcome, ReadOutcome::kNotHereYet);

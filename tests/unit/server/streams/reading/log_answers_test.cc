@@ -19,7 +19,7 @@ TEST(LogAnswersTest, ANodeThatLacksTheGroupAsksForAnotherAttempt) {
   v1::NodeCall call;
   call.set_group(10);
   absl::Status status;
-  answers.Serve(call, [&](const absl::StatusOr<v1::NodeReply>& reply) {
+  Start(answers.Serve(call), [&](const absl::StatusOr<v1::NodeReply>& reply) {
     status = reply.status();
   });
   EXPECT_TRUE(absl::IsUnavailable(status)) << status;

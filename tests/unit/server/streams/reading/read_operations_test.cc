@@ -101,10 +101,9 @@ TEST(GetRecordsTest, ADryRunReadsNothingAndTellsTheError) {
   const StreamPtr stream = node.CreateActive("s", 1);
   node.CreateActive("t", 1);
   const auto get = [&](const GetRecordsRequest& request) {
-    TestNode::Answer<GetRecordsResponse> answer;
-    node.broker.reads().GetRecords(request, TestNode::kTimeout,
-                                   answer.Callback());
-    return ReasonOf(node.Take(answer).status());
+    return ReasonOf(
+        node.Run(node.broker.reads().GetRecords(request, node.Context()))
+            .status());
   };
   const std::string iterator = *node.Iterator("s", "0", kTrimHorizon);
   const std::string id = StreamIdToString(stream->id);
@@ -119,11 +118,10 @@ TEST(GetShardIteratorTest, ADryRunGivesNoneAndTellsTheError) {
   TestNode node;
   node.CreateActive("s", 1);
   const auto get = [&](const std::string& shard) {
-    TestNode::Answer<GetShardIteratorResponse> answer;
     GetShardIteratorRequest request{{"s"}, shard, {kTrimHorizon, "", {}}, true};
-    node.broker.reads().GetShardIterator(request, TestNode::kTimeout,
-                                         answer.Callback());
-    return ReasonOf(node.Take(answer).status());
+    return ReasonOf(
+        node.Run(node.broker.reads().GetShardIterator(request, node.Context()))
+            .status());
   };
   EXPECT_EQ(get("0"), ErrorReason::kDryRunOperation);
   EXPECT_EQ(get("1"), ErrorReason::kResourceNotFound);
@@ -148,9 +146,8 @@ TEST(GetRecordsTest, AnIteratorOfADeletedStreamIsNotFound) {
   node.CreateActive("s", 1);
   const auto iterator = node.Iterator("s", "0", kTrimHorizon);
   node.clock.Advance(absl::Seconds(1));
-  node.broker.streams().DeleteStream({{"s"}}, TestNode::kTimeout,
-                                     [](absl::Status) {});
-  node.Settle();
+  EXPECT_OK(
+      node.Run(node.broker.streams().DeleteStream({{"s"}}, node.Context())));
   node.CreateActive("s", 1);  // Another stream of the same name.
   EXPECT_EQ(ReasonOf(node.Get(*iterator).status()),
             ErrorReason::kResourceNotFound);

@@ -20,25 +20,19 @@ class ExactlyOnceTest : public ::testing::Test {
   absl::StatusOr<PutRecordsResponse> Put(const std::vector<PutEntry>& records,
                                          const PutProducer& producer,
                                          const std::string& stream = "s") {
-    TestNode::Answer<PutRecordsResponse> answer;
     PutRecordsRequest request;
     request.stream.name = stream;
     request.records = records;
     request.producer = producer;
-    node_.broker.puts().PutRecords(request, TestNode::kTimeout,
-                                   answer.Callback());
-    return node_.Take(answer);
+    return node_.Run(node_.broker.puts().PutRecords(request, node_.Context()));
   }
   absl::StatusOr<PutResult> PutOne(const PutEntry& record,
                                    const PutProducer& producer) {
-    TestNode::Answer<PutResult> answer;
     PutRecordRequest request;
     request.stream.name = "s";
     request.record = record;
     request.producer = producer;
-    node_.broker.puts().PutRecord(request, TestNode::kTimeout,
-                                  answer.Callback());
-    return node_.Take(answer);
+    return node_.Run(node_.broker.puts().PutRecord(request, node_.Context()));
   }
   std::string RefusalOf(const std::vector<PutEntry>& records,
                         const PutProducer& producer) {
@@ -120,6 +114,8 @@ TEST_F(ExactlyOnceTest, AReshardForgetsNothing) {
 
 class OrderedPutsTest : public ExactlyOnceTest {
  protected:
+  using PendingResponse = TestNode::Pending<absl::StatusOr<PutRecordsResponse>>;
+
   OrderedPutsTest() { node_.FinishUpgrade(); }
 
   // The reason of each record's error, or "written" or "duplicate".
@@ -127,9 +123,8 @@ class OrderedPutsTest : public ExactlyOnceTest {
                                  uint64_t oldest_number = 1) {
     return FatesOf(Send(records, oldest_number));
   }
-  TestNode::Answer<PutRecordsResponse> Send(
-      const std::vector<PutEntry>& records, uint64_t oldest_number = 1) {
-    TestNode::Answer<PutRecordsResponse> answer;
+  PendingResponse Send(const std::vector<PutEntry>& records,
+                       uint64_t oldest_number = 1) {
     stream_id_ =
         StreamIdToString(node_.replica.state().catalog().Find("s")->id);
     PutRecordsRequest request;
@@ -137,12 +132,10 @@ class OrderedPutsTest : public ExactlyOnceTest {
     request.records = records;
     request.shards_stream_id = stream_id_;
     if (records[0].number != 0) request.producer = {"p", 1, oldest_number};
-    node_.broker.puts().PutRecords(request, TestNode::kTimeout,
-                                   answer.Callback());
-    return answer;
+    return node_.Begin(
+        node_.broker.puts().PutRecords(request, node_.Context()));
   }
-  std::vector<std::string> FatesOf(
-      const TestNode::Answer<PutRecordsResponse>& answer) {
+  std::vector<std::string> FatesOf(const PendingResponse& answer) {
     const PutRecordsResponse response = node_.Take(answer).value();
     std::vector<std::string> fates;
     for (const PutResult& result : response.records) {
@@ -217,11 +210,10 @@ TEST_F(OrderedPutsTest, NothingOvertakesARecordThatFailsAtAParentOfAMerge) {
   const auto answer = Send(batch);
   node_.replicas.holding = false;
   ASSERT_EQ(node_.replicas.held.size(), 2u);
-  node_.broker.reshards().MergeShards(
-      {{"s", ""}, "0", "1"}, TestNode::kTimeout,
-      [](const absl::Status& status) { EXPECT_OK(status); });
+  const auto merge = node_.Begin(node_.broker.reshards().MergeShards(
+      {{"s", ""}, "0", "1"}, node_.Context()));
   node_.lifecycle.RunOnce();
-  node_.Settle();
+  EXPECT_OK(node_.Take(merge));
   ASSERT_NE(node_.replica.state().catalog().Find("s")->FindShard(ShardIndex(2)),
             nullptr);
   node_.replicas.refuse_with = {MakeError(ErrorReason::kOverloaded, "busy")};
@@ -285,12 +277,8 @@ TEST_F(ExactlyOnceTest, ATrimmedRecordHasDuplicatesOnlyInItsOwnEpoch) {
 class ShortLivedProducersTest : public ExactlyOnceTest {
  protected:
   absl::Status Release(absl::string_view producer) {
-    absl::Status status = absl::InternalError("not answered");
-    node_.broker.producer_releases().Release(
-        {{"s"}, producer, 1}, TestNode::kTimeout,
-        [&](const absl::Status& got) { status = got; });
-    node_.Settle();
-    return status;
+    return node_.Run(node_.broker.producer_releases().Release(
+        {{"s"}, producer, 1}, node_.Context()));
   }
   void Sweep(uint64_t bytes_max) {
     ProducerSweeper(bytes_max).Sweep(node_.replica.state(), node_.replicas,
@@ -304,10 +292,8 @@ class ShortLivedProducersTest : public ExactlyOnceTest {
     ASSERT_EQ(stream()->status, StreamStatus::kActive);
   }
   void Merge(absl::string_view shard, absl::string_view adjacent) {
-    node_.broker.reshards().MergeShards(
-        {{"s", ""}, shard, adjacent}, TestNode::kTimeout,
-        [](const absl::Status& status) { EXPECT_OK(status); });
-    node_.Settle();
+    EXPECT_OK(node_.Run(node_.broker.reshards().MergeShards(
+        {{"s", ""}, shard, adjacent}, node_.Context())));
     FinishReshard();
   }
   StreamPtr stream() { return node_.replica.state().catalog().Find("s"); }

@@ -116,7 +116,7 @@ TEST_F(MovedShardsTest, ASubscriptionGoesOnByItself) {
   Sink sink;
   const auto subscription = node_.broker.subscriptions().Subscribe(
       {{"s", ""}, kMovedShard, {ShardIteratorType::kLatest, "", std::nullopt}},
-      TestNode::kTimeout, &sink);
+      &sink, node_.Context());
   ASSERT_OK(subscription);
   node_.Settle();
   const auto written = [&] {
@@ -141,14 +141,11 @@ TEST_F(MovedShardsTest, ASubscriptionGoesOnByItself) {
 
 TEST_F(MovedShardsTest, ARecordThatIsSentAgainIsFoundWhereItStands) {
   const auto put = [this](uint64_t number) {
-    TestNode::Answer<PutResult> answer;
     PutRecordRequest request;
     request.stream.name = "s";
     request.record = {"data", "k", "", number};
     request.producer = PutProducer{"orders", 1, 1};
-    node_.broker.puts().PutRecord(request, TestNode::kTimeout,
-                                  answer.Callback());
-    return node_.Take(answer);
+    return node_.Run(node_.broker.puts().PutRecord(request, node_.Context()));
   };
   std::vector<std::string> numbers;
   for (uint64_t number = 1; number <= 3; ++number) {
@@ -189,17 +186,15 @@ TEST_F(MovedShardsTest, ItIsSplitAsAnyOther) {
 TEST_F(MovedShardsTest, WhatChangesTheStreamWaitsForIt) {
   node_.replicas.leader = NodeId(2);  // Nobody drives it.
   ASSERT_OK(Move());
-  absl::Status split = absl::UnknownError("waits");
-  node_.broker.reshards().SplitShard(
-      {{"s", ""}, kMovedShard, "1000"}, TestNode::kTimeout,
-      [&split](const absl::Status& got) { split = got; });
+  const auto split = node_.Begin(node_.broker.reshards().SplitShard(
+      {{"s", ""}, kMovedShard, "1000"}, node_.Context()));
   node_.Advance(absl::Milliseconds(20));
-  EXPECT_EQ(split.message(), "waits");
+  EXPECT_FALSE(split.answered());
   node_.replicas.leader = NodeId(1);
   node_.lifecycle.RunOnce();
   node_.Settle();
   node_.Advance(absl::Milliseconds(20));
-  EXPECT_OK(split);
+  EXPECT_OK(node_.Take(split));
   EXPECT_EQ(stream()->open.size(), 2u);
 }
 
@@ -268,10 +263,8 @@ TEST_F(MovedShardsTest, ADeletedStreamLeavesNothingAnywhere) {
   const std::vector<Extent> extents = shard().Extents();
   ASSERT_EQ(extents.size(), 2u);
   node_.Advance(absl::Seconds(1));
-  node_.broker.streams().DeleteStream(
-      {{"s"}}, TestNode::kTimeout,
-      [](const absl::Status& got) { EXPECT_OK(got); });
-  node_.Settle();
+  EXPECT_OK(
+      node_.Run(node_.broker.streams().DeleteStream({{"s"}}, node_.Context())));
   for (const Extent& extent : extents) {
     EXPECT_FALSE(node_.replica.state()
                      .GetShardState(extent.group, {id, extent.log})
@@ -286,9 +279,8 @@ TEST_F(MovedShardsTest, BusyShardsOfOneGroupArePartedByTheirLoad) {
     ASSERT_OK(node_.PutAll("busy", {{std::string(100'000, 'x'), "k", key}}));
   node_.Advance(absl::Seconds(10));
   const auto balance = [this](bool dry_run) {
-    TestNode::Answer<BalancedGroups> answer;
-    node_.broker.balance().Balance({dry_run, {}}, TestNode::kTimeout,
-                                   answer.Callback());
+    const auto answer = node_.Begin(
+        node_.broker.balance().Balance({dry_run, {}}, node_.Context()));
     for (int i = 0; i < 3; ++i) node_.Advance(absl::Milliseconds(5));
     return node_.Take(answer);
   };

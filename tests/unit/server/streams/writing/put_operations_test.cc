@@ -100,27 +100,23 @@ TEST(PutTest, OneMalformedRecordFailsTheWholeCallAndWritesNothing) {
 
 // Of an AUTO stream of four shards.
 void MakeAuto(TestNode& node) {
-  absl::Status status = absl::InternalError("not answered");
   CreateStreamRequest request;
   request.stream_name = "auto";
   request.mode = StreamMode::kOnDemand;
   request.distribution = RecordDistribution::kAuto;
-  node.broker.streams().CreateStream(request, TestNode::kTimeout,
-                                     [&](absl::Status got) { status = got; });
-  node.Settle();
-  ASSERT_OK(status);
+  ASSERT_OK(
+      node.Run(node.broker.streams().CreateStream(request, node.Context())));
 }
 
 TEST(PutTest, AnAutoStreamTakesNoNumberedRecords) {
   TestNode node;
   MakeAuto(node);
-  TestNode::Answer<PutResult> answer;
   PutRecordRequest request;
   request.stream.name = "auto";
   request.record = {"data", "key", "", 1};
   request.producer = PutProducer{"p", 1, 1};
-  node.broker.puts().PutRecord(request, TestNode::kTimeout, answer.Callback());
-  const auto put = node.Take(answer);
+  const auto put =
+      node.Run(node.broker.puts().PutRecord(request, node.Context()));
   EXPECT_EQ(ReasonOf(put.status()), ErrorReason::kInvalidArgument);
   EXPECT_THAT(std::string(put.status().message()),
               HasSubstr("stream 'auto' does not support exactly-once puts"));
@@ -193,15 +189,14 @@ TEST(PutTest, ADryRunWritesNothingAndTellsTheError) {
   const size_t before = node.replicas.proposals.size();
   const auto dry_run = [&](const std::string& stream, const PutEntry& record,
                            const std::string& ordering = "") {
-    TestNode::Answer<PutResult> answer;
     PutRecordRequest request;
     request.stream.name = stream;
     request.record = record;
     request.sequence_number_for_ordering = ordering;
     request.dry_run = true;
-    node.broker.puts().PutRecord(request, TestNode::kTimeout,
-                                 answer.Callback());
-    return ReasonOf(node.Take(answer).status());
+    return ReasonOf(
+        node.Run(node.broker.puts().PutRecord(request, node.Context()))
+            .status());
   };
   EXPECT_EQ(dry_run("s", {"d", "k", ""}), ErrorReason::kDryRunOperation);
   EXPECT_EQ(dry_run("none", {"d", "k", ""}), ErrorReason::kResourceNotFound);
@@ -211,14 +206,14 @@ TEST(PutTest, ADryRunWritesNothingAndTellsTheError) {
   EXPECT_EQ(dry_run("s", {"d", "k", ""}, std::string(56, '9')),
             ErrorReason::kInvalidArgument);
 
-  TestNode::Answer<PutRecordsResponse> answer;
   PutRecordsRequest request;
   request.stream.name = "s";
   request.records = {{"d", "k", ""}, {"e", "k", ""}};
   request.dry_run = true;
-  node.broker.puts().PutRecords(request, TestNode::kTimeout, answer.Callback());
-  EXPECT_EQ(ReasonOf(node.Take(answer).status()),
-            ErrorReason::kDryRunOperation);
+  EXPECT_EQ(
+      ReasonOf(node.Run(node.broker.puts().PutRecords(request, node.Context()))
+                   .status()),
+      ErrorReason::kDryRunOperation);
   EXPECT_EQ(node.replicas.proposals.size(), before);
 }
 
@@ -226,13 +221,11 @@ TEST(PutTest, APutMayNameItsStreamById) {
   TestNode node;
   const StreamPtr stream = node.CreateActive("s", 1);
   const auto put = [&](const StreamAddress& address) {
-    TestNode::Answer<PutResult> answer;
     PutRecordRequest request;
     request.stream = address;
     request.record = {"d", "k", ""};
-    node.broker.puts().PutRecord(request, TestNode::kTimeout,
-                                 answer.Callback());
-    return node.Take(answer).status();
+    return node.Run(node.broker.puts().PutRecord(request, node.Context()))
+        .status();
   };
   const std::string id = StreamIdToString(stream->id);
   EXPECT_OK(put({"", "", false, id}));
@@ -278,9 +271,8 @@ void MakeAgainElsewhere(TestNode& node, const Stream& old) {
   node.replicas.at_barrier = [&node, &old, begun = false](GroupId g) mutable {
     // What follows has barriers itself.
     if (g != kMetaGroup || std::exchange(begun, true)) return;
-    node.broker.streams().DeleteStream({{old.name}}, TestNode::kTimeout,
-                                       [](absl::Status) {});
-    node.Settle();
+    node.Run(node.broker.streams().DeleteStream({{old.name}}, node.Context()))
+        .IgnoreError();
     node.CreateActive(old.name, 1);
   };
 }
@@ -302,13 +294,13 @@ TEST(PutTest, APutByIdNeverGoesToAnotherStreamOfTheName) {
   const StreamPtr old = node.CreateActive("s", 1);
   MakeAgainElsewhere(node, *old);
   const std::string id = StreamIdToString(old->id);
-  TestNode::Answer<PutResult> answer;
   PutRecordRequest request;
   request.stream = {"s", "", false, id};
   request.record = {"d", "k", ""};
-  node.broker.puts().PutRecord(request, TestNode::kTimeout, answer.Callback());
-  EXPECT_EQ(ReasonOf(node.Take(answer).status()),
-            ErrorReason::kResourceNotFound);
+  EXPECT_EQ(
+      ReasonOf(node.Run(node.broker.puts().PutRecord(request, node.Context()))
+                   .status()),
+      ErrorReason::kResourceNotFound);
   const auto read = node.Get(*node.Iterator("s", "0", kTrimHorizon));
   EXPECT_THAT(DataOf(read->records), ElementsAre());
 }
@@ -320,11 +312,11 @@ TEST(PutTest, APutToAShardThatStaysSealedIsRefusedInTheEnd) {
   seal->command = SealShard(stream->id.value(), 0).SerializeAsString();
   node.replicas.Propose({stream->shards[0].group, seal, absl::Seconds(1),
                          [](ProposalOutcome) {}});
-  TestNode::Answer<PutResult> answer;
   PutRecordRequest request;
   request.stream.name = "s";
   request.record = {"d", "k", ""};
-  node.broker.puts().PutRecord(request, TestNode::kTimeout, answer.Callback());
+  const auto answer =
+      node.Begin(node.broker.puts().PutRecord(request, node.Context()));
   node.Settle();
   EXPECT_FALSE(answer.answered());  // Its children may be on their way.
   for (int i = 0; i < 20; ++i) node.Advance(absl::Seconds(1));
@@ -356,12 +348,12 @@ TEST(PutTest, BeyondItsBytesANodeRefusesPutsUntilOthersAreDone) {
   TestNode node(0, 1 << 20, options);
   node.CreateActive("s", 1);
   node.replicas.holding = true;
-  TestNode::Answer<PutResult> first;
   const std::string data(900, 'x');
   PutRecordRequest request;
   request.stream.name = "s";
   request.record = {data, "k", ""};
-  node.broker.puts().PutRecord(request, TestNode::kTimeout, first.Callback());
+  const auto first =
+      node.Begin(node.broker.puts().PutRecord(request, node.Context()));
   EXPECT_EQ(ReasonOf(node.Put("s", "k", data).status()),
             ErrorReason::kOverloaded);
   node.replicas.holding = false;
