@@ -64,10 +64,9 @@ std::string AgingStream::DataOf(uint64_t number, size_t bytes) const {
 
 void AgingStream::Encrypt(Scene::Actor& actor) {
   Repeat(*scene_, actor, [this](int node) {
-    return scene_->Do(node, [this](Broker& broker, auto done) {
-      broker.settings().StartStreamEncryption(
-          {ledger_->address(), true, "alias/aws/kinesis"}, kCallTimeout,
-          std::move(done));
+    return scene_->Call(node, [this](Broker& broker, RequestContext context) {
+      return broker.settings().StartStreamEncryption(
+          {ledger_->address(), true, "alias/aws/kinesis"}, context);
     });
   });
   is_encrypted_ = true;
@@ -79,8 +78,8 @@ void AgingStream::Update(Scene::Actor& actor, UpdateRetentionRequest request) {
   // The second call succeeds once the stream is active again.
   for (int call = 0; call < 2; ++call) {
     Repeat(*scene_, actor, [&](int node) {
-      return scene_->Do(node, [&](Broker& broker, auto done) {
-        broker.retention().Update(request, kCallTimeout, std::move(done));
+      return scene_->Call(node, [&](Broker& broker, RequestContext context) {
+        return broker.retention().Update(request, context);
       });
     });
   }
@@ -99,13 +98,10 @@ void AgingStream::LimitSize(Scene::Actor& actor, uint64_t bytes) {
 void AgingStream::Trim(Scene::Actor& actor, absl::Duration age) {
   const TrimStreamRequest request{ledger_->address(), Now() - age};
   Repeat(*scene_, actor, [&](int node) {
-    return scene_
-        ->Call<absl::Time>(node,
-                           [&](Broker& broker, auto done) {
-                             broker.retention().Trim(request, kCallTimeout,
-                                                     std::move(done));
-                           })
-        .status();
+    const auto trim = [&](Broker& broker, RequestContext context) {
+      return broker.retention().Trim(request, context);
+    };
+    return scene_->Call(node, trim).status();
   });
   trimmed_before_ = std::max(trimmed_before_, request.before);
   scene_->Count("trims");
@@ -121,11 +117,10 @@ absl::Status AgingStream::TryPut(size_t count, size_t bytes) {
   for (const absl::string_view one : data)
     request.records.push_back({one, one.substr(marker_.size(), kNumberDigits)});
   const int node = scene_->focus().value_or(scene_->cluster().AnyMember());
-  ASSIGN_OR_RETURN(
-      const PutRecordsResponse response,
-      scene_->Call<PutRecordsResponse>(node, [&](Broker& broker, auto done) {
-        broker.puts().PutRecords(request, kCallTimeout, std::move(done));
-      }));
+  const auto put = [&](Broker& broker, RequestContext context) {
+    return broker.puts().PutRecords(request, context);
+  };
+  ASSIGN_OR_RETURN(const PutRecordsResponse response, scene_->Call(node, put));
   absl::Status status;
   for (size_t i = 0; i < count; ++i) {
     status.Update(response.records[i].status);

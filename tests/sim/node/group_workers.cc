@@ -53,23 +53,20 @@ class GroupWorker {
     request.from.type = processed_.start.type;
     if (request.from.type == ShardIteratorType::kAtTimestamp)
       request.from.timestamp = processed_.start.time;
-    ASSIGN_OR_RETURN(
-        const JoinedGroup joined,
-        scene_.Call<JoinedGroup>(node_, [&](Broker& broker, auto done) {
-          broker.consumer_groups().Join(request, kCallTimeout, std::move(done));
-        }));
+    const auto join = [&](Broker& broker, RequestContext context) {
+      return broker.consumer_groups().Join(request, context);
+    };
+    ASSIGN_OR_RETURN(const JoinedGroup joined, scene_.Call(node_, join));
     handle_ = joined.worker;
     return absl::OkStatus();
   }
 
   absl::Status Work() {
     const HeartbeatRequest request{*handle_, actor_.name};
-    ASSIGN_OR_RETURN(
-        const WorkerLeases held,
-        scene_.Call<WorkerLeases>(node_, [&](Broker& broker, auto done) {
-          broker.consumer_groups().Heartbeat(request, kCallTimeout,
-                                             std::move(done));
-        }));
+    const auto heartbeat = [&](Broker& broker, RequestContext context) {
+      return broker.consumer_groups().Heartbeat(request, context);
+    };
+    ASSIGN_OR_RETURN(const WorkerLeases held, scene_.Call(node_, heartbeat));
     absl::Status status;
     for (const FoundLease& found : held.leases)
       status.Update(Process(*found.shard, *found.lease));
@@ -84,13 +81,10 @@ class GroupWorker {
     ShardCheckpoint checkpoint{{shard_id, lease.counter}};
     if (lease.next_owner != 0) {
       const std::vector<LeaseRef> leases = {checkpoint.lease};
-      return scene_
-          .Call<Results>(node_,
-                         [&](Broker& broker, auto done) {
-                           broker.consumer_groups().Release(
-                               *handle_, leases, kCallTimeout, std::move(done));
-                         })
-          .status();
+      const auto release = [&](Broker& broker, RequestContext context) {
+        return broker.consumer_groups().Release(*handle_, leases, context);
+      };
+      return scene_.Call(node_, release).status();
     }
     CheckParentsAreDone(shard);
     ASSIGN_OR_RETURN(const std::string iterator,
@@ -105,14 +99,11 @@ class GroupWorker {
     checkpoint.position = {/*at_end=*/page.next.empty(), last};
     if (last.empty() && !page.next.empty()) return absl::OkStatus();
     const std::vector<ShardCheckpoint> checkpoints = {checkpoint};
-    return scene_
-        .Call<Results>(node_,
-                       [&](Broker& broker, auto done) {
-                         broker.consumer_groups().Checkpoint(
-                             *handle_, checkpoints, kCallTimeout,
-                             std::move(done));
-                       })
-        .status();
+    const auto save = [&](Broker& broker, RequestContext context) {
+      return broker.consumer_groups().Checkpoint(*handle_, checkpoints,
+                                                 context);
+    };
+    return scene_.Call(node_, save).status();
   }
 
   static ReadStart StartOf(const Shard& shard, const LeasePosition& position) {
@@ -137,8 +128,6 @@ class GroupWorker {
                                stream_.Describe(*missing)));
     }
   }
-
-  using Results = ConsumerGroupOperations::Results;
 
   Scene& scene_;
   Scene::Actor& actor_;

@@ -110,21 +110,21 @@ class Story {
     stream_ = &CreateStream(scene_, actor, "main",
                             static_cast<int32_t>(choices_.Between(1, 3)));
     absl::StatusOr<FoundConsumer> consumer;
-    while (!(consumer = scene_.Call<FoundConsumer>(0, [this](Broker& broker,
-                                                             auto done) {
-              broker.consumers().Register({stream_->address(), "reader"},
-                                          kCallTimeout, std::move(done));
-            })).ok())
+    const auto register_reader = [this](Broker& broker,
+                                        RequestContext context) {
+      return broker.consumers().Register({stream_->address(), "reader"},
+                                         context);
+    };
+    while (!(consumer = scene_.Call(0, register_reader)).ok())
       scene_.BackOff(actor, consumer.status());
     readers_.consumer_arn = ConsumerArn(Account(), consumer->stream_name,
                                         consumer->name, consumer->created_s);
     if (choices_.Chance(0.8)) return;
     while (true) {
       const absl::Status encrypted =
-          scene_.Do(0, [this](Broker& broker, auto done) {
-            broker.settings().StartStreamEncryption(
-                {stream_->address(), true, "alias/aws/kinesis"}, kCallTimeout,
-                std::move(done));
+          scene_.Call(0, [this](Broker& broker, RequestContext context) {
+            return broker.settings().StartStreamEncryption(
+                {stream_->address(), true, "alias/aws/kinesis"}, context);
           });
       if (encrypted.ok()) return scene_.Count("encrypted streams");
       scene_.BackOff(actor, encrypted);
@@ -285,9 +285,9 @@ class Story {
           const std::string data = absl::StrCat("stray-", ++strays_);
           const Micros put_at = scene_.now();
           const auto put =
-              scene_.Call<PutResult>(node, [&](Broker& broker, auto done) {
-                broker.puts().PutRecord({stream_->address(), {data, data}},
-                                        kCallTimeout, std::move(done));
+              scene_.Call(node, [&](Broker& broker, RequestContext context) {
+                return broker.puts().PutRecord(
+                    {stream_->address(), {data, data}}, context);
               });
           if (put.ok())
             stream_->Acknowledge(put->sequence_number, data, put_at,

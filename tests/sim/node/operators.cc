@@ -40,14 +40,10 @@ absl::Status MoveShard(Scene& scene, const std::string& stream,
                        ShardIndex shard, GroupId group) {
   BalanceRequest request;
   request.placements.push_back({stream, ShardIdToString(shard), group});
-  RETURN_IF_ERROR(scene
-                      .Call<BalancedGroups>(scene.cluster().AnyMember(),
-                                            [&](Broker& broker, auto done) {
-                                              broker.balance().Balance(
-                                                  request, kCallTimeout,
-                                                  std::move(done));
-                                            })
-                      .status());
+  const auto balance = [&](Broker& broker, RequestContext context) {
+    return broker.balance().Balance(request, context);
+  };
+  RETURN_IF_ERROR(scene.Call(scene.cluster().AnyMember(), balance).status());
   scene.Count("shards moved");
   return absl::OkStatus();
 }
@@ -68,31 +64,23 @@ bool Persist(Scene& scene, Scene::Actor& actor,
 // Moves the shards away, and removes the cell once its records have expired.
 absl::Status DrainAndRemove(Scene& scene, int node, uint32_t cell) {
   const auto set_state = [&](CellState state) {
-    return scene.Do(node, [&](Broker& broker, auto done) {
-      broker.group_growth().SetCellState(cell, state, kCallTimeout,
-                                         std::move(done));
+    return scene.Call(node, [&](Broker& broker, RequestContext context) {
+      return broker.group_growth().SetCellState(cell, state, context);
     });
   };
   RETURN_IF_ERROR(set_state(CellState::kDrained));
-  RETURN_IF_ERROR(scene
-                      .Call<BalancedGroups>(node,
-                                            [&](Broker& broker, auto done) {
-                                              broker.balance().Balance(
-                                                  {}, kCallTimeout,
-                                                  std::move(done));
-                                            })
-                      .status());
+  const auto balance = [&](Broker& broker, RequestContext context) {
+    return broker.balance().Balance({}, context);
+  };
+  RETURN_IF_ERROR(scene.Call(node, balance).status());
   return set_state(CellState::kRemoved);
 }
 
 absl::Status HandOver(Scene& scene, int node, uint32_t cell) {
-  return scene
-      .Call<uint32_t>(node,
-                      [&](Broker& broker, auto done) {
-                        broker.group_growth().HandOverCell(cell, kCallTimeout,
-                                                           std::move(done));
-                      })
-      .status();
+  const auto hand_over = [&](Broker& broker, RequestContext context) {
+    return broker.group_growth().HandOverCell(cell, context);
+  };
+  return scene.Call(node, hand_over).status();
 }
 
 // A node of the first cell applies slowly while it takes the groups over, so it
@@ -130,10 +118,10 @@ void OperateCells(Scene& scene, Scene::Actor& actor, bool awaits_expiry,
     const auto groups = static_cast<uint32_t>(scene.random().Between(1, 2));
     const bool was_added = Persist(scene, actor, [&](int node) {
       if (cluster.cells().all().size() >= cell) return absl::OkStatus();
-      const auto added = scene.Call<uint32_t>(node, [&](Broker& broker,
-                                                        auto done) {
-        broker.group_growth().AddCell(groups, kCallTimeout, std::move(done));
-      });
+      const auto added =
+          scene.Call(node, [&](Broker& broker, RequestContext context) {
+            return broker.group_growth().AddCell(groups, context);
+          });
       return added.ok() ? absl::UnavailableError("its nodes are starting")
                         : added.status();
     });
@@ -239,10 +227,10 @@ StreamLedger& CreateStream(Scene& scene, Scene::Actor& actor,
       return scene.AddStream(name, (*stream)->id);
     absl::Status status = stream.status();
     if (ReasonOf(status) == ErrorReason::kResourceNotFound) {
-      status =
-          scene.Do(scene.cluster().AnyMember(), [&](Broker& broker, auto done) {
-            broker.streams().CreateStream({name, shards}, kCallTimeout,
-                                          std::move(done));
+      status = scene.Call(
+          scene.cluster().AnyMember(),
+          [&](Broker& broker, RequestContext context) {
+            return broker.streams().CreateStream({name, shards}, context);
           });
     }
     if (!status.ok()) scene.BackOff(actor, status);
@@ -256,9 +244,10 @@ void DeleteStream(Scene& scene, Scene::Actor& actor, StreamLedger& stream) {
   for (absl::Status status;
        ReasonOf(status) != ErrorReason::kResourceNotFound;) {
     status =
-        scene.Do(scene.cluster().AnyMember(), [&](Broker& broker, auto done) {
-          broker.streams().DeleteStream(request, kCallTimeout, std::move(done));
-        });
+        scene.Call(scene.cluster().AnyMember(),
+                   [&](Broker& broker, RequestContext context) {
+                     return broker.streams().DeleteStream(request, context);
+                   });
     scene.BackOff(actor, status);
   }
   scene.Count("streams deleted");
@@ -276,14 +265,14 @@ absl::Status ReshardOnce(Scene& scene, const StreamLedger& ledger) {
   const std::string other =
       merges ? ShardIdToString(stream->shards[stream->open[at - 1]].index)
              : HashKeyToString(shard.range.start / 2 + shard.range.end / 2);
-  RETURN_IF_ERROR(scene.Do(scene.cluster().AnyMember(), [&](Broker& broker,
-                                                            auto done) {
+  const auto reshard = [&](Broker& broker, RequestContext context) {
     if (merges)
       return broker.reshards().MergeShards({ledger.address(), shard_id, other},
-                                           kCallTimeout, std::move(done));
-    broker.reshards().SplitShard({ledger.address(), shard_id, other},
-                                 kCallTimeout, std::move(done));
-  }));
+                                           context);
+    return broker.reshards().SplitShard({ledger.address(), shard_id, other},
+                                        context);
+  };
+  RETURN_IF_ERROR(scene.Call(scene.cluster().AnyMember(), reshard));
   scene.Count(merges ? "shards merged" : "shards split");
   return absl::OkStatus();
 }
@@ -322,11 +311,12 @@ void StartTrimmer(Scene& scene, StreamLedger& stream) {
           const absl::Time before = absl::FromUnixSeconds(
               std::next(records.begin(), chosen)->second.arrival_s);
           scene.set_expired_before(before);
-          const auto trimmed = scene.Call<absl::Time>(
-              scene.cluster().AnyMember(), [&](Broker& broker, auto done) {
-                broker.retention().Trim({stream.address(), before},
-                                        kCallTimeout, std::move(done));
-              });
+          const auto trimmed =
+              scene.Call(scene.cluster().AnyMember(),
+                         [&](Broker& broker, RequestContext context) {
+                           return broker.retention().Trim(
+                               {stream.address(), before}, context);
+                         });
           if (!trimmed.ok()) {
             scene.BackOff(actor, trimmed.status());
             continue;

@@ -79,8 +79,8 @@ class OutletUser {
 
  private:
   absl::StatusOr<std::string> FindArn() {
-    return scene_.Call<std::string>(AnyNode(), [&](Broker& broker, auto done) {
-      OperationsOf(broker).FindArn(name_, kCallTimeout, std::move(done));
+    return scene_.Call(AnyNode(), [&](Broker& broker, RequestContext context) {
+      return OperationsOf(broker).FindArn(name_, context);
     });
   }
 
@@ -126,9 +126,10 @@ class OutletUser {
     absl::Status status;
     for (bool is_first = true;
          ReasonOf(status) != ErrorReason::kResourceNotFound; is_first = false) {
-      status = scene_.Do(AnyNode(), [&](Broker& broker, auto done) {
-        OperationsOf(broker).Delete(arn_, kCallTimeout, std::move(done));
-      });
+      status =
+          scene_.Call(AnyNode(), [&](Broker& broker, RequestContext context) {
+            return OperationsOf(broker).Delete(arn_, context);
+          });
       if (is_first && status.ok()) MaybeCutOff(Remover());
       scene_.BackOff(actor_, status);
     }
@@ -177,13 +178,10 @@ class QueueUser : public OutletUser<Queue> {
     }
     request.settings.set_visibility_timeout_s(kVisibilityTimeoutS);
     request.settings.set_receives_max(scene_.random().Chance(0.3) ? 2 : 0);
-    return scene_
-        .Call<FoundQueue>(node,
-                          [&](Broker& broker, auto done) {
-                            broker.queues().Create(request, kCallTimeout,
-                                                   std::move(done));
-                          })
-        .status();
+    const auto create = [&](Broker& broker, RequestContext context) {
+      return broker.queues().Create(request, context);
+    };
+    return scene_.Call(node, create).status();
   }
 
   int Remover() override {
@@ -206,11 +204,11 @@ class QueueUser : public OutletUser<Queue> {
     const ReceiveRequest receive{arn_, dead, /*limit=*/0,
                                  absl::Milliseconds(dead ? 0 : 300)};
     const Micros asked_at = scene_.now();
+    const auto deliver = [&](Broker& broker, RequestContext) {
+      return broker.queues().Receive(receive);
+    };
     ASSIGN_OR_RETURN(const std::vector<QueueRecord> records,
-                     scene_.Call<std::vector<QueueRecord>>(
-                         AnyNode(), [&](Broker& broker, auto done) {
-                           broker.queues().Receive(receive, std::move(done));
-                         }));
+                     scene_.Call(AnyNode(), deliver));
     scene_.Count("records of queues", records.size());
     DeliveriesRequest settle{.arn = arn_, .dead = dead};
     std::vector<Place> places;
@@ -227,12 +225,11 @@ class QueueUser : public OutletUser<Queue> {
       places.push_back(place);
     }
     if (places.empty()) return absl::OkStatus();
+    const auto acknowledge = [&](Broker& broker, RequestContext context) {
+      return broker.queues().Settle(settle, context);
+    };
     ASSIGN_OR_RETURN(const std::vector<absl::Status> outcomes,
-                     scene_.Call<std::vector<absl::Status>>(
-                         AnyNode(), [&](Broker& broker, auto done) {
-                           broker.queues().Settle(settle, kCallTimeout,
-                                                  std::move(done));
-                         }));
+                     scene_.Call(AnyNode(), acknowledge));
     for (size_t i = 0; i < places.size(); ++i) {
       if (outcomes[i].ok()) acknowledged_.insert(places[i]);
     }
@@ -297,8 +294,8 @@ class ChannelUser : public OutletUser<Channel> {
           absl::StrCat(SimBuckets::kEndpoint, BucketArn()));
       delivery.mutable_endpoint()->set_retry_s(2);
     }
-    return scene_.Do(node, [&](Broker& broker, auto done) {
-      broker.delivery_streams().Create(request, kCallTimeout, std::move(done));
+    return scene_.Call(node, [&](Broker& broker, RequestContext context) {
+      return broker.delivery_streams().Create(request, context);
     });
   }
 
@@ -309,13 +306,10 @@ class ChannelUser : public OutletUser<Channel> {
     request.settings.set_freshness_s(
         static_cast<uint32_t>(scene_.random().Between(1, 4)));
     request.settings.mutable_destination()->set_bucket_arn(BucketArn());
-    return scene_
-        .Call<FoundChannel>(node,
-                            [&](Broker& broker, auto done) {
-                              broker.channels().Create(request, kCallTimeout,
-                                                       std::move(done));
-                            })
-        .status();
+    const auto create = [&](Broker& broker, RequestContext context) {
+      return broker.channels().Create(request, context);
+    };
+    return scene_.Call(node, create).status();
   }
 
   void Use() override {

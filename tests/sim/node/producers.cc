@@ -21,10 +21,11 @@ std::optional<SequenceNumber> PutOnce(Scene& scene, Scene::Actor& actor,
   request.record = {.data = data, .partition_key = key, .number = number};
   request.producer = PutProducer{key, /*epoch=*/1, /*oldest_number=*/number};
   while (!stream.is_deleted()) {
-    const auto put = scene.Call<PutResult>(
-        scene.cluster().AnyMember(), [&](Broker& broker, auto done) {
-          broker.puts().PutRecord(request, kCallTimeout, std::move(done));
-        });
+    const auto put =
+        scene.Call(scene.cluster().AnyMember(),
+                   [&](Broker& broker, RequestContext context) {
+                     return broker.puts().PutRecord(request, context);
+                   });
     if (put.ok()) return put->sequence_number;
     if (scene.IsGone(stream, actor, put.status())) break;
     scene.BackOff(actor, put.status());
@@ -73,10 +74,10 @@ absl::StatusOr<PutResult> TryJobPut(Scene& scene, const StreamLedger& stream,
   request.stream = stream.address();
   request.record = {.data = data, .partition_key = data, .number = number};
   request.producer = PutProducer{job.id, /*epoch=*/1, /*oldest_number=*/1};
-  return scene.Call<PutResult>(
-      scene.cluster().AnyMember(), [&](Broker& broker, auto done) {
-        broker.puts().PutRecord(request, kCallTimeout, std::move(done));
-      });
+  return scene.Call(scene.cluster().AnyMember(),
+                    [&](Broker& broker, RequestContext context) {
+                      return broker.puts().PutRecord(request, context);
+                    });
 }
 
 void PutNextOfJob(Scene& scene, Scene::Actor& actor, StreamLedger& stream,
@@ -124,10 +125,11 @@ void RunShortJobs(Scene& scene, Scene::Actor& actor, StreamLedger& stream) {
     } else {
       job.may_be_released = true;
       const absl::Status released =
-          scene.Do(scene.cluster().AnyMember(), [&](Broker& broker, auto done) {
-            broker.producer_releases().Release({stream.address(), job.id, 1},
-                                               kCallTimeout, std::move(done));
-          });
+          scene.Call(scene.cluster().AnyMember(),
+                     [&](Broker& broker, RequestContext context) {
+                       return broker.producer_releases().Release(
+                           {stream.address(), job.id, 1}, context);
+                     });
       if (released.ok()) scene.Count("producers released");
     }
     PutLateCopy(scene, stream, jobs[random.Below(jobs.size())]);

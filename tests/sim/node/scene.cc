@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "server/streams/admin/stream_operations.h"
 #include "storage/base/errors.h"
+#include "storage/base/status_macros.h"
 
 namespace trireme::sim {
 namespace {
@@ -87,19 +88,22 @@ absl::Status Scene::Exchange(int node,
 
 absl::Status Scene::RunOn(int node,
                           absl::FunctionRef<absl::Status(Broker&)> work) {
-  return Do(node, [&](Broker& broker, auto done) {
+  absl::Status result;
+  RETURN_IF_ERROR(Exchange(node, [&](Broker& broker, Respond respond) {
     cluster_->node(node).process()->machine().Spawn(
-        [work, &broker, done = std::move(done)]() mutable {
-          done(work(broker));
+        [work, &broker, &result, respond = std::move(respond)]() mutable {
+          result = work(broker);
+          respond();
         });
-  });
+  }));
+  return result;
 }
 
 absl::StatusOr<StreamPtr> Scene::Describe(const StreamAddress& stream) {
-  return Call<StreamPtr>(cluster_->AnyMember(), [&](Broker& broker, auto done) {
-    broker.streams().DescribeStreamSummary(stream, kCallTimeout,
-                                           std::move(done));
-  });
+  return Call(cluster_->AnyMember(),
+              [&](Broker& broker, RequestContext context) {
+                return broker.streams().DescribeStreamSummary(stream, context);
+              });
 }
 
 bool Scene::IsGone(const StreamLedger& stream, const Actor& actor,

@@ -11,10 +11,13 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "server/base/api/request_context.h"
+#include "server/base/api/task.h"
 #include "server/broker/broker.h"
 #include "tests/sim/node/ledger.h"
 #include "tests/sim/node/whole_cluster.h"
@@ -93,31 +96,23 @@ class Scene {
   // The time a message takes between a client and a node.
   Micros Latency() { return Between(50, 500); }
 
-  // Calls `begin` on the node, and blocks until it has called back or the node
-  // is gone. `Result` is a Status or a StatusOr.
-  template <typename Result>
-  using Begin =
-      absl::FunctionRef<void(Broker&, absl::AnyInvocable<void(Result)>)>;
-  template <typename Result>
-  Result Invoke(int node, Begin<Result> begin) {
+  // Runs the task of `begin(broker, context)` on the node, and blocks until it
+  // has ended or the node is gone. Its result is a Status or a StatusOr. The
+  // task outlives `begin`, so its request must not view a temporary of `begin`.
+  template <typename Begin>
+  auto Call(int node, Begin begin) {
+    using Begun = std::invoke_result_t<Begin, Broker&, RequestContext>;
+    using Result = decltype(std::declval<Begun>().await_resume());
     Result result = absl::UnknownError("no response");
     const absl::Status delivered =
         Exchange(node, [&](Broker& broker, Respond respond) {
-          begin(broker,
+          Start(begin(broker, RequestContext(broker.clock(), kCallTimeout)),
                 [&result, respond = std::move(respond)](Result got) mutable {
                   result = std::move(got);
                   respond();
                 });
         });
     return delivered.ok() ? std::move(result) : Result(delivered);
-  }
-  template <typename Response>
-  absl::StatusOr<Response> Call(int node,
-                                Begin<absl::StatusOr<Response>> begin) {
-    return Invoke<absl::StatusOr<Response>>(node, begin);
-  }
-  absl::Status Do(int node, Begin<absl::Status> begin) {
-    return Invoke<absl::Status>(node, begin);
   }
   // Runs `work`, which may block, on a thread of the node.
   absl::Status RunOn(int node, absl::FunctionRef<absl::Status(Broker&)> work);

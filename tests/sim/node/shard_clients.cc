@@ -22,6 +22,17 @@ StartingPosition PositionOf(const ReadStart& start, std::string* number) {
   return position;
 }
 
+// It runs on the node, where the response's ticket must stay.
+Task<absl::StatusOr<Page>> ReadPage(Broker& broker, GetRecordsRequest request,
+                                    RequestContext context) {
+  CO_ASSIGN_OR_RETURN(GetRecordsResponse got,
+                      co_await broker.reads().GetRecords(request, context));
+  Page page{std::move(got.records),   std::move(got.next_shard_iterator),
+            got.millis_behind_latest, std::move(got.child_shards),
+            got.log_time_ms,          got.skipped_expired};
+  co_return page;
+}
+
 }  // namespace
 
 void ForEachRecord(const Page& page,
@@ -40,9 +51,9 @@ absl::StatusOr<std::string> GetIterator(Scene& scene, int node,
   const std::string shard_id = ShardIdToString(shard);
   const GetShardIteratorRequest request{stream.address(), shard_id,
                                         PositionOf(start, &number)};
-  const auto response = scene.Call<GetShardIteratorResponse>(
-      node, [&](Broker& broker, auto done) {
-        broker.reads().GetShardIterator(request, kCallTimeout, std::move(done));
+  const auto response =
+      scene.Call(node, [&](Broker& broker, RequestContext context) {
+        return broker.reads().GetShardIterator(request, context);
       });
   if (!response.ok()) return response.status();
   return response->shard_iterator;
@@ -51,23 +62,13 @@ absl::StatusOr<std::string> GetIterator(Scene& scene, int node,
 absl::StatusOr<Page> GetPage(Scene& scene, int node,
                              const std::string& iterator, int32_t limit,
                              bool with_log_time) {
-  return scene.Call<Page>(node, [&](Broker& broker, auto done) {
-    // The response's ticket stays on the node.
-    broker.reads().GetRecords(
-        {.shard_iterator = iterator,
-         .limit = limit,
-         .stream_arn = "",
-         .stream_id = "",
-         .with_log_time = with_log_time},
-        kCallTimeout,
-        [done =
-             std::move(done)](absl::StatusOr<GetRecordsResponse> got) mutable {
-          if (!got.ok()) return done(got.status());
-          done(Page{std::move(got->records),
-                    std::move(got->next_shard_iterator),
-                    got->millis_behind_latest, std::move(got->child_shards),
-                    got->log_time_ms, got->skipped_expired});
-        });
+  const GetRecordsRequest request{.shard_iterator = iterator,
+                                  .limit = limit,
+                                  .stream_arn = "",
+                                  .stream_id = "",
+                                  .with_log_time = with_log_time};
+  return scene.Call(node, [&](Broker& broker, RequestContext context) {
+    return ReadPage(broker, request, context);
   });
 }
 
@@ -78,12 +79,17 @@ class Subscriber::Sink : public SubscriptionSink,
   Sink(Scene* scene, SimProcess* process) : scene_(scene), process_(process) {}
 
   // These run on the node.
-  void Begin(const SubscribeToShardRequest& request) {
+  Task<absl::Status> Begin(SubscribeToShardRequest request,
+                           RequestContext context) {
     process_->OnStop([self = shared_from_this()] { self->Cancel(); });
-    auto begun = process_->broker().subscriptions().Subscribe(
-        request, kCallTimeout, this);
-    if (!begun.ok()) return Finish(begun.status());
-    if (!has_finished_) subscription_ = *std::move(begun);
+    auto begun =
+        process_->broker().subscriptions().Subscribe(request, this, context);
+    if (!begun.ok()) {
+      Finish(begun.status());
+    } else if (!has_finished_) {
+      subscription_ = *std::move(begun);
+    }
+    co_return absl::OkStatus();
   }
   void EndWrite(bool ok) {
     const std::shared_ptr<Subscription> subscription = subscription_;
@@ -147,10 +153,10 @@ Subscriber::Subscriber(Scene* scene, int node, const StreamLedger& stream,
   const std::string shard_id = ShardIdToString(shard);
   const SubscribeToShardRequest request{
       stream.address(), shard_id, PositionOf(start, &number), consumer_arn};
-  const absl::Status sent = scene_->Do(node, [&](Broker&, auto done) {
-    sink_->Begin(request);
-    done(absl::OkStatus());
-  });
+  const absl::Status sent =
+      scene_->Call(node, [&](Broker&, RequestContext context) {
+        return sink_->Begin(request, context);
+      });
   if (!sent.ok()) sink_->end = sent;
 }
 

@@ -167,24 +167,18 @@ class Years {
     channel.settings.set_freshness_s(1);
     channel.settings.mutable_destination()->set_bucket_arn("arn:aws:s3:::lake");
     Repeat(scene_, actor, [&](int node) {
-      return scene_
-          .Call<FoundChannel>(node,
-                              [&](Broker& broker, auto done) {
-                                broker.channels().Create(channel, kCallTimeout,
-                                                         std::move(done));
-                              })
-          .status();
+      const auto create = [&](Broker& broker, RequestContext context) {
+        return broker.channels().Create(channel, context);
+      };
+      return scene_.Call(node, create).status();
     });
     CreateQueueRequest queue{"work", orders, QueueStartKind::kTrimHorizon};
     queue.settings.set_visibility_timeout_s(30);
     Repeat(scene_, actor, [&](int node) {
-      return scene_
-          .Call<FoundQueue>(node,
-                            [&](Broker& broker, auto done) {
-                              broker.queues().Create(queue, kCallTimeout,
-                                                     std::move(done));
-                            })
-          .status();
+      const auto create = [&](Broker& broker, RequestContext context) {
+        return broker.queues().Create(queue, context);
+      };
+      return scene_.Call(node, create).status();
     });
   }
 
