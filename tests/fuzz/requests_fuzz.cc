@@ -132,9 +132,6 @@ class Node {
   }
 
  private:
-  template <typename T>
-  using Answer = TestNode::Answer<T>;
-
   // As it comes from the wire; false when it is no message.
   bool TakeRequest(Input& input, google::protobuf::Message* request) {
     std::string bytes;
@@ -197,11 +194,10 @@ class Node {
     return signer_.Sign(kind, payload += input.Bytes(input.Byte() % 32));
   }
 
+  // A task that does not end has an internal error, which CheckError rejects.
   template <typename T>
-  absl::StatusOr<T> Await(Answer<T> answer) {
-    node_.Settle();
-    CHECK(answer.answered(), "no answer");
-    absl::StatusOr<T> got = std::move(**answer.value);
+  absl::StatusOr<T> Await(Task<absl::StatusOr<T>> task) {
+    absl::StatusOr<T> got = node_.Run(std::move(task));
     CheckError(got.status());
     return got;
   }
@@ -209,10 +205,8 @@ class Node {
   void PutRecord(Input& input) {
     v1::PutRecordRequest request;
     if (!TakeRequest(input, &request)) return;
-    Answer<PutResult> answer;
-    node_.broker.puts().PutRecord(FromMessage(request), TestNode::kTimeout,
-                                  answer.Callback());
-    const auto put = Await(answer);
+    const auto put = Await(
+        node_.broker.puts().PutRecord(FromMessage(request), node_.Context()));
     if (put.ok()) last_number_ = put->sequence_number.ToString();
   }
   // Of the request's own records.
@@ -237,10 +231,8 @@ class Node {
     const absl::StatusOr<PutRecordsRequest> puts = FromMessage(request);
     CheckError(puts.status());
     if (!puts.ok()) return;
-    Answer<PutRecordsResponse> answer;
-    node_.broker.puts().PutRecords(*puts, TestNode::kTimeout,
-                                   answer.Callback());
-    const auto put = Await(answer);
+    const auto put =
+        Await(node_.broker.puts().PutRecords(*puts, node_.Context()));
     if (!put.ok()) return;
     CHECK(put->records.size() == puts->records.size());
     const v1::PutRecordsResponse response = ToMessage(*put, request);
@@ -250,19 +242,15 @@ class Node {
   void GetShardIterator(Input& input) {
     v1::GetShardIteratorRequest request;
     if (!TakeRequest(input, &request)) return;
-    Answer<GetShardIteratorResponse> answer;
-    node_.broker.reads().GetShardIterator(
-        FromMessage(request), TestNode::kTimeout, answer.Callback());
-    const auto found = Await(answer);
+    const auto found = Await(node_.broker.reads().GetShardIterator(
+        FromMessage(request), node_.Context()));
     if (found.ok()) last_iterator_ = found->shard_iterator;
   }
   void GetRecords(Input& input) {
     v1::GetRecordsRequest request;
     if (!TakeRequest(input, &request)) return;
-    Answer<GetRecordsResponse> answer;
-    node_.broker.reads().GetRecords(FromMessage(request), TestNode::kTimeout,
-                                    answer.Callback());
-    const auto read = Await(answer);
+    const auto read = Await(
+        node_.broker.reads().GetRecords(FromMessage(request), node_.Context()));
     if (read.ok()) ToBuffer(*read);
   }
   void SubscribeToShard(Input& input) {
@@ -270,7 +258,7 @@ class Node {
     if (!TakeRequest(input, &request)) return;
     Sink sink;
     const auto subscription = node_.broker.subscriptions().Subscribe(
-        FromMessage(request), TestNode::kTimeout, &sink);
+        FromMessage(request), &sink, node_.Context());
     CheckError(subscription.status());
     node_.Settle();
     if (!subscription.ok()) return;
@@ -287,163 +275,125 @@ class Node {
   void CreateStream(Input& input) {
     v1::CreateStreamRequest request;
     if (!TakeRequest(input, &request)) return;
-    int answers = 0;
-    node_.broker.streams().CreateStream(
-        {request.stream_name(), request.shard_count()}, TestNode::kTimeout,
-        [&](absl::Status status) {
-          ++answers;
-          CheckError(status);
-        });
-    node_.Settle();
-    CHECK(answers == 1);
+    CheckError(node_.Run(node_.broker.streams().CreateStream(
+        {request.stream_name(), request.shard_count()}, node_.Context())));
   }
   void DeleteStream(Input& input) {
     v1::DeleteStreamRequest request;
     if (!TakeRequest(input, &request)) return;
-    int answers = 0;
-    node_.broker.streams().DeleteStream(
+    AwaitStatus(node_.broker.streams().DeleteStream(
         {{request.stream_name(), request.stream_arn()},
          request.enforce_consumer_deletion()},
-        TestNode::kTimeout, [&](absl::Status status) {
-          ++answers;
-          CheckError(status);
-        });
-    node_.lifecycle.RunOnce();
-    node_.Settle();
-    CHECK(answers == 1);
+        node_.Context()));
   }
   // Runs a request that is answered with a status, and then the lifecycle.
-  template <typename Ask>
-  void AwaitStatus(Ask ask) {
-    int answers = 0;
-    ask([&](absl::Status status) {
-      ++answers;
-      CheckError(status);
-    });
+  void AwaitStatus(Task<absl::Status> task) {
+    const auto pending = node_.Begin(std::move(task));
     node_.lifecycle.RunOnce();
-    node_.Settle();
-    CHECK(answers == 1);
+    CheckError(node_.Take(pending));
   }
   void ChangeMonitoring(Input& input) {
     v1::EnableEnhancedMonitoringRequest request;
     if (!TakeRequest(input, &request)) return;
-    Answer<MonitoringResponse> answer;
-    node_.broker.settings().ChangeEnhancedMonitoring(
-        {{request.stream_name(), request.stream_arn()},
-         {request.shard_level_metrics().begin(),
-          request.shard_level_metrics().end()},
-         input.Mostly(2)},
-        TestNode::kTimeout, answer.Callback());
-    Await(answer).IgnoreError();
+    Await(node_.broker.settings().ChangeEnhancedMonitoring(
+              {{request.stream_name(), request.stream_arn()},
+               {request.shard_level_metrics().begin(),
+                request.shard_level_metrics().end()},
+               input.Mostly(2)},
+              node_.Context()))
+        .IgnoreError();
   }
   void ChangeEncryption(Input& input) {
     v1::StartStreamEncryptionRequest request;
     if (!TakeRequest(input, &request)) return;
-    AwaitStatus([&](Broker::StatusDone done) {
-      node_.broker.settings().StartStreamEncryption(
-          {{request.stream_name(), request.stream_arn()},
-           request.encryption_type() == v1::KMS,
-           request.key_id()},
-          TestNode::kTimeout, std::move(done));
-    });
+    AwaitStatus(node_.broker.settings().StartStreamEncryption(
+        {{request.stream_name(), request.stream_arn()},
+         request.encryption_type() == v1::KMS,
+         request.key_id()},
+        node_.Context()));
   }
   void ChangeMode(Input& input) {
     v1::UpdateStreamModeRequest request;
     if (!TakeRequest(input, &request)) return;
-    AwaitStatus([&](Broker::StatusDone done) {
-      node_.broker.capacity().UpdateStreamMode(
-          {{request.stream_name(), request.stream_arn(), false,
-            request.stream_id()},
-           input.Mostly(2) ? StreamMode::kOnDemand : StreamMode::kProvisioned,
-           request.has_warm_throughput_mibps()
-               ? std::optional(request.warm_throughput_mibps())
-               : std::nullopt},
-          TestNode::kTimeout, std::move(done));
-    });
+    AwaitStatus(node_.broker.capacity().UpdateStreamMode(
+        {{request.stream_name(), request.stream_arn(), false,
+          request.stream_id()},
+         input.Mostly(2) ? StreamMode::kOnDemand : StreamMode::kProvisioned,
+         request.has_warm_throughput_mibps()
+             ? std::optional(request.warm_throughput_mibps())
+             : std::nullopt},
+        node_.Context()));
   }
   void ChangeWarmThroughput(Input& input) {
     v1::UpdateStreamWarmThroughputRequest request;
     if (!TakeRequest(input, &request)) return;
-    Answer<UpdateWarmThroughputResponse> answer;
-    node_.broker.capacity().UpdateWarmThroughput(
-        {{request.stream_name(), request.stream_arn()},
-         request.warm_throughput_mibps()},
-        TestNode::kTimeout, answer.Callback());
-    Await(answer).IgnoreError();
+    Await(node_.broker.capacity().UpdateWarmThroughput(
+              {{request.stream_name(), request.stream_arn()},
+               request.warm_throughput_mibps()},
+              node_.Context()))
+        .IgnoreError();
   }
   void ChangeDistribution(Input& input) {
     v1::UpdateStreamRecordDistributionStrategyRequest request;
     if (!TakeRequest(input, &request)) return;
-    AwaitStatus([&](Broker::StatusDone done) {
-      node_.broker.capacity().UpdateRecordDistribution(
-          {{request.stream_name(), request.stream_arn()},
-           input.Mostly(2) ? RecordDistribution::kAuto
-                           : RecordDistribution::kUserPartitionKey},
-          TestNode::kTimeout, std::move(done));
-    });
+    AwaitStatus(node_.broker.capacity().UpdateRecordDistribution(
+        {{request.stream_name(), request.stream_arn()},
+         input.Mostly(2) ? RecordDistribution::kAuto
+                         : RecordDistribution::kUserPartitionKey},
+        node_.Context()));
   }
   void PutPolicy(Input& input) {
     v1::PutResourcePolicyRequest request;
     if (!TakeRequest(input, &request)) return;
-    AwaitStatus([&](Broker::StatusDone done) {
-      node_.broker.resources().PutPolicy(
-          {{"", request.resource_arn(), true}, request.policy()},
-          TestNode::kTimeout, std::move(done));
-    });
+    AwaitStatus(node_.broker.resources().PutPolicy(
+        {{"", request.resource_arn(), true}, request.policy()},
+        node_.Context()));
   }
   void DeletePolicy(Input& input) {
     v1::DeleteResourcePolicyRequest request;
     if (!TakeRequest(input, &request)) return;
-    AwaitStatus([&](Broker::StatusDone done) {
-      node_.broker.resources().DeletePolicy({"", request.resource_arn(), true},
-                                            TestNode::kTimeout,
-                                            std::move(done));
-    });
+    AwaitStatus(node_.broker.resources().DeletePolicy(
+        {"", request.resource_arn(), true}, node_.Context()));
   }
   void DescribeStream(Input& input) {
     v1::DescribeStreamRequest request;
     if (!TakeRequest(input, &request)) return;
-    Answer<DescribeStreamResponse> answer;
-    node_.broker.streams().DescribeStream(
-        {{request.stream_name(), request.stream_arn()},
-         request.limit(),
-         request.exclusive_start_shard_id()},
-        TestNode::kTimeout, answer.Callback());
-    Await(answer).IgnoreError();
+    Await(node_.broker.streams().DescribeStream(
+              {{request.stream_name(), request.stream_arn()},
+               request.limit(),
+               request.exclusive_start_shard_id()},
+              node_.Context()))
+        .IgnoreError();
   }
   void ListStreams(Input& input) {
     v1::ListStreamsRequest request;
     if (!TakeRequest(input, &request)) return;
-    Answer<ListStreamsResponse> answer;
-    node_.broker.streams().ListStreams(
-        {request.limit(), request.exclusive_start_stream_name(),
-         request.next_token()},
-        TestNode::kTimeout, answer.Callback());
-    Await(answer).IgnoreError();
+    Await(node_.broker.streams().ListStreams(
+              {request.limit(), request.exclusive_start_stream_name(),
+               request.next_token()},
+              node_.Context()))
+        .IgnoreError();
   }
   void ListShards(Input& input) {
     v1::ListShardsRequest request;
     if (!TakeRequest(input, &request)) return;
-    Answer<ListShardsResponse> answer;
-    node_.broker.streams().ListShards(
-        {{request.stream_name(), request.stream_arn()},
-         request.next_token(),
-         request.max_results(),
-         request.exclusive_start_shard_id()},
-        TestNode::kTimeout, answer.Callback());
-    Await(answer).IgnoreError();
+    Await(node_.broker.streams().ListShards(
+              {{request.stream_name(), request.stream_arn()},
+               request.next_token(),
+               request.max_results(),
+               request.exclusive_start_shard_id()},
+              node_.Context()))
+        .IgnoreError();
   }
 
   void RegisterStreamConsumer(Input& input) {
     v1::RegisterStreamConsumerRequest request;
     if (!TakeRequest(input, &request)) return;
-    Answer<FoundConsumer> answer;
-    node_.broker.consumers().Register(
+    const auto made = Await(node_.broker.consumers().Register(
         {{request.stream_name(), request.stream_arn()},
          request.consumer_name(),
          {request.tags().begin(), request.tags().end()}},
-        TestNode::kTimeout, answer.Callback());
-    const auto made = Await(answer);
+        node_.Context()));
     if (!made.ok()) return;
     last_consumer_ = ConsumerArn(node_.broker.account(), made->stream_name,
                                  made->name, made->created_s);
@@ -457,33 +407,25 @@ class Node {
   void DeregisterStreamConsumer(Input& input) {
     v1::DeregisterStreamConsumerRequest request;
     if (!TakeRequest(input, &request)) return;
-    int answers = 0;
-    node_.broker.consumers().Deregister(ConsumerOf(request), TestNode::kTimeout,
-                                        [&](absl::Status status) {
-                                          ++answers;
-                                          CheckError(status);
-                                        });
-    node_.Settle();
-    CHECK(answers == 1);
+    CheckError(node_.Run(node_.broker.consumers().Deregister(
+        ConsumerOf(request), node_.Context())));
   }
   void DescribeStreamConsumer(Input& input) {
     v1::DescribeStreamConsumerRequest request;
     if (!TakeRequest(input, &request)) return;
-    Answer<FoundConsumer> answer;
-    node_.broker.consumers().Describe(ConsumerOf(request), TestNode::kTimeout,
-                                      answer.Callback());
-    Await(answer).IgnoreError();
+    Await(
+        node_.broker.consumers().Describe(ConsumerOf(request), node_.Context()))
+        .IgnoreError();
   }
   void ListStreamConsumers(Input& input) {
     v1::ListStreamConsumersRequest request;
     if (!TakeRequest(input, &request)) return;
-    Answer<ListConsumersResponse> answer;
-    node_.broker.consumers().List(
-        {{request.stream_name(), request.stream_arn()},
-         request.next_token(),
-         request.max_results()},
-        TestNode::kTimeout, answer.Callback());
-    Await(answer).IgnoreError();
+    Await(node_.broker.consumers().List(
+              {{request.stream_name(), request.stream_arn()},
+               request.next_token(),
+               request.max_results()},
+              node_.Context()))
+        .IgnoreError();
   }
 
   TestNode node_;
