@@ -167,9 +167,8 @@ void FrontEnd::Attach(Node* node, LifecycleDriver* lifecycle) {
   Clock* const clock = &node->loop().cluster_clock();
   access_.Attach(&node->state().tables(), clock);
   data_keys_.Attach(&node->state().tables(), clock);
-  node_calls_ =
-      std::make_unique<NodeCalls>(&node->state().catalog(), &node->loop(),
-                                  &node->transport(), &timers_, clock);
+  node_calls_ = std::make_unique<NodeCalls>(
+      &node->state().catalog(), &node->loop(), &node->transport(), &timers_);
   remote_logs_ = std::make_unique<RemoteLogs>(node_calls_.get(), &tails_,
                                               &claims_, &timers_, clock);
   lifecycle->Attach(node, &data_keys_, remote_logs_.get());
@@ -310,8 +309,7 @@ void FrontEnd::ExpireItems() {
   }
 }
 
-void FrontEnd::Serve(Node* node) {
-  timers_.Start();
+void FrontEnd::CreateBroker(Node* node) {
   Clock* const clock = &node->loop().cluster_clock();
   verifier_ = std::make_unique<ReplicaVerifier>(
       ReplicaVerifierOptions(),
@@ -322,7 +320,6 @@ void FrontEnd::Serve(Node* node) {
                                             &node->state().catalog(),
                                             &data_keys_, &node->transport());
   WorkPool* const tier_pool = options_.tier_threads > 0 ? &tier_pool_ : nullptr;
-  StreamLoads* const loads = lifecycle_->loads();
   BrokerOptions broker = options_.broker;
   broker.cluster_id = node->cluster_id();
   broker_ = std::make_unique<Broker>(
@@ -344,16 +341,22 @@ void FrontEnd::Serve(Node* node) {
                           .far_pool = &far_pool_,
                           .node_calls = node_calls_.get(),
                           .history = &history_,
-                          .loads = loads,
+                          .loads = lifecycle_->loads(),
                           .inspect_pool = &inspect_pool_,
                           .admin_pool = &admin_pool_,
                           .schema_pool = &schema_pool_,
                           .packers = &node->packers(),
                           .tier_pool = tier_pool});
-  broker_->upgrade().Start(&timers_);
   log_answers_ = std::make_unique<LogAnswers>(LogAnswersParts{
       &node->state(), &node->loop(), &tails_, &claims_, &written_,
       lifecycle_->meter(), &read_pool_, &timers_, clock, tier_pool});
+}
+
+void FrontEnd::Serve(Node* node) {
+  timers_.Start();
+  Clock* const clock = &node->loop().cluster_clock();
+  CreateBroker(node);
+  broker_->upgrade().Start(&timers_);
   node_call_receiver_ = std::make_unique<NodeCallReceiver>(
       log_answers_.get(), &broker_->kept_queues());
   node->transport().AnswerBy(node_call_receiver_.get());
@@ -361,12 +364,12 @@ void FrontEnd::Serve(Node* node) {
   broker_->kept_channels().Start();
   broker_->size_limits().Start();
   if (options_.auto_balance) {
-    balancer_.emplace(&broker_->balance(), &node->loop(), &timers_);
+    balancer_.emplace(&broker_->balance(), &node->loop(), &timers_, clock);
     balancer_->Start();
   }
   if (options_.auto_cells != nullptr) {
     cell_former_.emplace(&broker_->group_growth(), &node->loop(), &timers_,
-                         options_.auto_cells);
+                         clock, options_.auto_cells);
     cell_former_->Start();
   }
   written_.CountFrom(absl::ToUnixMillis(clock->WallNow()));
@@ -384,7 +387,7 @@ void FrontEnd::Serve(Node* node) {
                         &server_->calls()};
   sources.history = &history_;
   sources.crew = &node->crew();
-  sources.loads = loads;
+  sources.loads = lifecycle_->loads();
   if (kinesis_ != nullptr) {
     sources.aws = &kinesis_->calls();
     sources.clients = &kinesis_->client_metrics();

@@ -146,6 +146,7 @@ class FrontEnd {
   const absl::Status& operations_status() const { return operations_status_; }
 
  private:
+  void CreateBroker(Node* node);
   RequestContext OwnRequest() const;
   // Continues once this node has applied what the meta group has committed.
   Task<> CatchUp();
