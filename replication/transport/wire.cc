@@ -389,6 +389,13 @@ absl::StatusOr<Envelope> DecodeEnvelope(v1::Envelope& wire) {
     envelope.read_indexes.push_back(std::move(decoded));
   }
   if (wire.has_report()) {
+    // The receiver uses them as indexes.
+    for (const v1::GroupReport& group : wire.report().groups()) {
+      if (group.group() < kGroupCountMax) continue;
+      return absl::InvalidArgumentError(absl::StrCat(
+          "a node's report names replication group ", group.group(),
+          ", but the highest is ", kGroupCountMax - 1));
+    }
     envelope.report =
         std::make_shared<const NodeReport>(DecodeReport(wire.report()));
   }

@@ -124,6 +124,8 @@ void MakeMeaningful(v1::Envelope* envelope) {
   envelope->mutable_read_indexes(0)->clear_index();
   envelope->mutable_read_indexes(1)->clear_status();
   MakeMeaningful(envelope->mutable_read_indexes(0)->mutable_status());
+  for (v1::GroupReport& group : *envelope->mutable_report()->mutable_groups())
+    group.set_group(group.group() % kGroupCountMax);
   for (v1::ForwardedOutcome& outcome : *envelope->mutable_outcomes()) {
     MakeMeaningful(outcome.mutable_status());
     for (v1::PutPlace& place : *outcome.mutable_places()) {
@@ -303,6 +305,12 @@ TEST(WireTest, AMessageInAnotherNodesNameIsRefused) {
   v1::Envelope wire = FullEnvelope();
   wire.mutable_messages(1)->set_from(wire.from() + 1);
   EXPECT_TRUE(absl::IsInvalidArgument(Refusal(wire)));
+}
+
+TEST(WireTest, AReportOfAGroupBeyondTheLimitIsRefused) {
+  v1::Envelope envelope = FullEnvelope();
+  envelope.mutable_report()->mutable_groups(0)->set_group(kGroupCountMax);
+  EXPECT_TRUE(absl::IsInvalidArgument(Refusal(envelope)));
 }
 
 TEST(WireTest, AProposalIsRecordsOrACommand) {
