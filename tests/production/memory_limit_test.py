@@ -2,6 +2,7 @@
 
 import contextlib
 import unittest
+from functools import partial
 
 import raw_http
 from checked_load import count_of
@@ -48,12 +49,14 @@ class MemoryLimitTest(LoadTestCase):
             load.start()
         small.repeat(lambda: small.produce(500))
 
-        def has_enough():
+        def has_stored(count):
             for load in large:
                 load.hurry(1)
-            return sum(n.acked.total() + len(n.shard_of) for n in large) > 950
+            return sum(n.acked.total() + len(n.shard_of) for n in large) > count
 
-        small.wait_for("180 MiB", has_enough)
+        # 180 MiB. Only a stall is a failure, because a busy machine is slow.
+        for count in range(95, 951, 95):
+            small.wait_for(f"{count} large records", partial(has_stored, count))
         for load in small, *large:
             load.stop()
         for load in small, *large:
