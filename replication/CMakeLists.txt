@@ -26,6 +26,7 @@ target_link_libraries(trireme_restore PUBLIC trireme_raft trireme_storage
 # Groups, the loop, catch-up; turns "propose" into "committed".
 add_library(trireme_replication STATIC
   applier.cc
+  barrier_router.cc
   catch_up.cc
   cell_handover.cc
   cluster_clock.cc
@@ -38,17 +39,18 @@ add_library(trireme_replication STATIC
   forwarding.cc
   freshness.cc
   group_loop.cc
-  group_loop_cells.cc
-  group_loop_routing.cc
-  group_loop_upkeep.cc
+  group_table.cc
   identity.cc
   identity_message.cc
   inbox.cc
   known_reports.cc
   leader_balancer.cc
+  log_trimmer.cc
   log_writer.cc
+  node_reporter.cc
   proposal.cc
   proposal_queue.cc
+  proposal_router.cc
   raft_group.cc
   rate_ledger.cc
   read_barriers.cc

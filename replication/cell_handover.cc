@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "replication/raft_group.h"
+#include "replication/group_table.h"
 #include "storage/base/logging.h"
 #include "storage/state/replicated_state.h"
 
@@ -19,7 +19,7 @@ constexpr LogIndex kEntriesBehindMax = 64;
 
 void CellHandover::InviteLearners(RaftGroup& meta) const {
   raft::Raft& core = meta.core();
-  const std::vector<NodeId> joined = cells_->Joined();
+  const std::vector<NodeId> joined = groups_->cells().Joined();
   if (core.role() != raft::Role::kLeader || core.membership().joint() ||
       core.membership().learners == joined) {
     return;
@@ -34,8 +34,9 @@ void CellHandover::InviteLearners(RaftGroup& meta) const {
 
 void CellHandover::HandOver(RaftGroup& group) const {
   raft::Raft& core = group.core();
-  if (core.role() != raft::Role::kLeader || !cells_->IsLeaving(group.id()) ||
-      core.membership().joint() || core.membership().voters == first_cell_) {
+  if (core.role() != raft::Role::kLeader ||
+      !groups_->cells().IsLeaving(group.id()) || core.membership().joint() ||
+      core.membership().voters == first_cell_) {
     return;
   }
   const std::vector<NodeId>& heirs = first_cell_;
@@ -57,9 +58,23 @@ void CellHandover::HandOver(RaftGroup& group) const {
 
 bool CellHandover::IsHandedOver(const RaftGroup& group) const {
   const raft::Raft& core = group.core();
-  return cells_->IsLeaving(group.id()) &&
+  return groups_->cells().IsLeaving(group.id()) &&
          core.membership().voters == first_cell_ &&
          !core.membership().joint() && core.membership_is_committed();
+}
+
+bool CellHandover::CompleteTakeovers() {
+  if (!groups_->HasFormed()) return false;
+  bool has_completed = false;
+  for (const auto& [id, group] : groups_->replicas()) {
+    if (groups_->HasGroup(id) || !HasTakenOver(group)) continue;
+    LogInfo(absl::StrCat(
+        "group ", id.value(),
+        ": this node has taken over a replica from the leaving cell"));
+    groups_->OnTakenOver(id);
+    has_completed = true;
+  }
+  return has_completed;
 }
 
 bool CellHandover::HasTakenOver(const RaftGroup& group) {

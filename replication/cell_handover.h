@@ -17,15 +17,16 @@
 
 namespace trireme {
 
+class GroupTable;
 class RaftGroup;
 class ReplicatedState;
 
 class CellHandover {
  public:
   // Both pointers must outlive it.
-  CellHandover(std::vector<NodeId> first_cell, const Cells* cells,
+  CellHandover(std::vector<NodeId> first_cell, GroupTable* groups,
                const ReplicatedState* state)
-      : first_cell_(std::move(first_cell)), cells_(cells), state_(state) {}
+      : first_cell_(std::move(first_cell)), groups_(groups), state_(state) {}
 
   // Each takes the next step, if this node leads the group.
   void InviteLearners(RaftGroup& meta) const;
@@ -33,14 +34,18 @@ class CellHandover {
 
   // For the leader: whether the group's cell may leave.
   bool IsHandedOver(const RaftGroup& group) const;
+  // What this node takes over is others' until it has all that was committed.
+  // True if a group has become its own.
+  bool CompleteTakeovers();
+
+ private:
   // For a node of the first cell: whether it has applied all that the group had
   // committed when the node had caught up.
   bool HasTakenOver(const RaftGroup& group);
 
- private:
   // Set at construction.
   const std::vector<NodeId> first_cell_;
-  const Cells* const cells_;
+  GroupTable* const groups_;
   const ReplicatedState* const state_;
 
   // The end of each group's log when this node first had all of it.

@@ -15,21 +15,6 @@ namespace {
 // Of a batch, whose write begins before the peers have been sent it.
 constexpr uint64_t kSharedBytesMin = 64u << 10;
 
-raft::Config CoreConfig(const GroupLoopOptions& options, GroupId group,
-                        const std::vector<NodeId>& voters) {
-  raft::Config config;
-  config.self = options.self;
-  config.voters = voters;
-  config.incarnation = options.incarnation;
-  config.seed =
-      options.seed * 1000003 + group.value() * 101 + options.self.value();
-  config.election_ticks = options.election_ticks;
-  config.heartbeat_ticks = options.heartbeat_ticks;
-  config.uncommitted_bytes_max = options.uncommitted_bytes_max;
-  config.inflight_bytes_max = options.inflight_bytes_max;
-  return config;
-}
-
 }  // namespace
 
 GroupLoop::GroupLoop(const GroupLoopOptions& options, Clock* clock,
@@ -49,42 +34,27 @@ GroupLoop::GroupLoop(const GroupLoopOptions& options, Clock* clock,
       cluster_clock_(clock),
       inbox_(options.waiting_bytes_max),
       reports_(options.self),
-      has_group_(kGroupCountMax),
-      leaders_(kGroupCountMax),
       followings_(new std::atomic<uint32_t>[kGroupCountMax]()),
       on_fatal_(std::move(on_fatal)),
-      cells_(options.nodes, options.group_count, {}),
+      groups_(options_,
+              {clock, log, state, &freshness_, &next_batch_,
+               [this](absl::Status error) { Fail(std::move(error)); }}),
       disks_(options.self, options.disk_free_bytes_min, &reports_, applier),
       balancer_(options.self, options.balance_period, started_, &reports_,
                 &disks_),
-      handover_(options.nodes, &cells_, state),
+      handover_(options.nodes, &groups_, state),
       forwarding_(options.seed),
-      leading_elsewhere_(kGroupCountMax),
-      shard_rates_(options.put_limits),
+      proposals_(options_, {&cluster_clock_, &groups_, &disks_, &forwarding_,
+                            &inbox_, &outbox_}),
+      barriers_(options_, clock, &groups_, &outbox_),
+      reporter_(options_, started_,
+                {&cluster_clock_, state, transport, &groups_, &reports_,
+                 &disks_, &balancer_, &handover_, &outbox_}),
+      trimmer_(options_, {&cluster_clock_, log, state, &groups_, &disks_}),
       packer_(options.packing, [this] { inbox_.Wake(); }),
-      next_read_(options.seed),
       write_ended_(started_),
-      next_tick_(started_ + options.tick),
-      next_report_(started_) {
-  // Who did not form the cluster follows the meta group, and never votes there.
-  const uint32_t formed = HasFormed() ? options_.group_count : 1;
-  for (uint32_t i = 0; i < formed; ++i)
-    TakePart(GroupId(i), replay, options_.nodes,
-             HasFormed() && options_.recovering);
-  AddGroups(options_.added_groups, replay);
-  // The state that is on the disk may be older than the log: what it does not
-  // know of, this cell has founded (SetAddedGroups).
-  for (uint32_t i = options_.group_count; i < kGroupCountMax; ++i) {
-    if (replay.groups.contains(GroupId(i)) && FindGroup(GroupId(i)) == nullptr)
-      TakePart(GroupId(i), replay, OwnCell(), /*must_recover=*/false);
-  }
-  // Other cells get the time to send their first reports.
-  for (uint32_t i = 0; i < group_count_; ++i) {
-    const GroupId id(i);
-    if (HasGroup(id)) continue;
-    freshness_.Confirm(id, started_);
-    if (FindGroup(id) != nullptr) freshness_.RequireProbe(id);
-  }
+      next_tick_(started_ + options.tick) {
+  groups_.Start(replay, started_);
   writer_->OnWritten(
       [this](LogWriter::Written written) { inbox_.Push(std::move(written)); });
   catch_up_->OnPulled(
@@ -93,120 +63,34 @@ GroupLoop::GroupLoop(const GroupLoopOptions& options, Clock* clock,
       });
 }
 
-GroupLoop::~GroupLoop() = default;
-
-void GroupLoop::AddGroups(const std::vector<AddedGroups>& added,
-                          const Replay& replay) {
-  cells_ = Cells(options_.nodes, options_.group_count, added);
-  {
-    absl::MutexLock lock(&mu_);
-    other_nodes_ = OtherNodes();
+void GroupLoop::ReadBarrier(Barrier barrier) {
+  if (!groups_.Exists(barrier.group)) {
+    return barrier.done(MakeError(
+        ErrorReason::kNoLeader,
+        "the replication group does not exist on this node yet; try again"));
   }
-  uint32_t next = options_.group_count;
-  for (const AddedGroups& groups : added) {
-    const auto founder = groups.founders.find(options_.self);
-    bool must_recover = founder == groups.founders.end() ||
-                        founder->second != options_.incarnation;
-    std::vector<NodeId> founders;
-    for (const auto& [node, incarnation] : groups.founders)
-      founders.push_back(node);
-    if (founders.empty()) {  // They came from a backup.
-      founders = options_.nodes;
-      must_recover = options_.recovering;
-    }
-    for (; next < groups.until; ++next) {
-      const GroupId id(next);
-      const std::vector<NodeId>& nodes = cells_.NodesOf(id);
-      if (std::find(nodes.begin(), nodes.end(), options_.self) != nodes.end() &&
-          FindGroup(id) == nullptr)
-        TakePart(id, replay, founders, must_recover);
-    }
-  }
-  group_count_ = std::max<uint32_t>(group_count_, cells_.group_count());
-}
-
-bool GroupLoop::HasFormed() const {
-  return std::find(options_.nodes.begin(), options_.nodes.end(),
-                   options_.self) != options_.nodes.end();
-}
-
-bool GroupLoop::IsOfOwnCell(NodeId node) const {
-  return std::find(OwnCell().begin(), OwnCell().end(), node) != OwnCell().end();
-}
-
-void GroupLoop::TakePart(GroupId id, const Replay& replay,
-                         const std::vector<NodeId>& founders,
-                         bool must_recover) {
-  const auto at =
-      std::find_if(groups_.begin(), groups_.end(),
-                   [id](const Group& group) { return id < group.raft->id(); });
-  groups_.insert(at, Restore(id, replay, founders, must_recover));
-  group_count_ = std::max<uint32_t>(group_count_, id.value() + 1);
-  const bool is_founder = std::find(founders.begin(), founders.end(),
-                                    options_.self) != founders.end();
-  // Joined nodes follow the meta group from the start.
-  if (is_founder || id == kMetaGroup) SetHasGroup(id, true);
-}
-
-GroupLoop::Group GroupLoop::Restore(GroupId id, const Replay& replay,
-                                    const std::vector<NodeId>& founders,
-                                    bool must_recover) {
-  const AppliedPosition applied = state_->Applied(id);
-  const auto found = replay.groups.find(id);
-  const bool is_new = found == replay.groups.end();
-  ReplayedGroup replayed = is_new ? ReplayedGroup{} : found->second;
-  // Without the state that it built, and with peers that must be asked anyway,
-  // a log is good for nothing.
-  const bool state_is_lost = !replay.damage.ok() && applied.index == 0;
-  if (state_is_lost) replayed.entries.clear();
-  RestoredGroup restored = RestoreGroup(replayed, applied);
-  if (restored.obsolete || state_is_lost) next_batch_.cuts.push_back({id, 0});
-  // Where the log lags behind an installed state, or was lost, it goes on from
-  // the state.
-  if (restored.core.base_index > 0) log_->Trim(id, restored.core.base_index);
-  ReadMemberships(id, &restored.core.entries);
-  // All hard states go into the first batch after damage (segment_log.h).
-  if (!replay.damage.ok()) restored.core.hard_state.recovering = false;
-  // A group that never wrote its hard state here knows nothing of its past
-  // votes, unless this disk is a founding member's.
-  const bool recover =
-      restored.damaged || !replay.damage.ok() || (is_new && must_recover);
-  Group group;
-  group.raft = std::make_unique<RaftGroup>(
-      id, CoreConfig(options_, id, founders), std::move(restored.core), log_,
-      applied.stamp_ms);
-  if (recover) {
-    LogWarning(absl::StrCat("group ", id.value(),
-                            ": recovering from the other replicas; this node "
-                            "does not vote until it has caught up"));
-    group.raft->core().StartRecovering();
-  }
-  group.barriers = std::make_unique<ReadBarriers>(
-      id, options_.tick * options_.election_ticks);
-  return group;
-}
-
-// The core itself looks into these.
-void GroupLoop::ReadMemberships(GroupId group,
-                                std::vector<raft::Entry>* entries) {
-  for (raft::Entry& entry : *entries) {
-    if (entry.type != raft::EntryType::kConfig) continue;
-    absl::StatusOr<Payload> payload = log_->Read(group, entry.index);
-    if (payload.ok()) {
-      entry.payload = *std::move(payload);
-    } else {
-      Fail(payload.status());
-      // This only lets the core be constructed. A failed loop starts no new
-      // batch and sends nothing.
-      entry.type = raft::EntryType::kNoop;
-    }
-  }
+  inbox_.Push(PendingBarrier{barrier.group,
+                             clock_->MonotonicNow() + barrier.timeout,
+                             std::move(barrier.done)});
 }
 
 void GroupLoop::Receive(Envelope envelope) { inbox_.Push(std::move(envelope)); }
 
 void GroupLoop::ConnectionLost(NodeId peer) {
   inbox_.Push(ConnectionLostTo{peer});
+}
+
+void GroupLoop::DescribeReaders(std::vector<ReaderReport> readers) {
+  reports_.ChangeOwn(
+      [&](NodeReport& own) { own.readers = std::move(readers); });
+}
+
+void GroupLoop::DescribeQueues(std::vector<QueueReport> queues) {
+  reports_.ChangeOwn([&](NodeReport& own) { own.queues = std::move(queues); });
+}
+
+void GroupLoop::DescribeKeys(KeyReport keys) {
+  reports_.ChangeOwn([&](NodeReport& own) { own.keys = std::move(keys); });
 }
 
 void GroupLoop::StartDraining() {
@@ -232,8 +116,8 @@ bool GroupLoop::RunOnce() {
   const bool ticks = now >= next_tick_;
   if (ticks) OnTick(now);
   if (failed_) return false;
-  RouteParked();
-  AskElsewhere();
+  proposals_.RouteParked();
+  barriers_.AskRemote();
   AdvanceAll(now);
   StartWrite();
   SendOutbox();
@@ -246,27 +130,27 @@ bool GroupLoop::RunOnce() {
 void GroupLoop::GatherIfBusy(absl::Duration now) {
   const size_t enough = options_.gather_proposals_min;
   size_t in_flight = forwarding_.sent_count();
-  for (const Group& group : groups_)
-    in_flight += group.raft->CountProposals(enough);
+  for (const auto& [id, group] : groups_.replicas())
+    in_flight += group.CountProposals(enough);
   const bool gathers = in_flight >= enough;
   if (now >= gathering_ends_) gathering_ends_ = absl::InfiniteDuration();
   if (gathers)
     gathering_ends_ = std::min(gathering_ends_, now + options_.gather_wait);
-  is_busy_ = gathers;
+  proposals_.set_busy(gathers);
   inbox_.SetGathering(gathers);
 }
 
 void GroupLoop::Dispatch(InboxEvent event) {
   if (auto* proposal = std::get_if<PendingProposal>(&event)) {
-    Route(std::move(*proposal));
+    proposals_.Route(std::move(*proposal));
   } else if (auto* envelope = std::get_if<Envelope>(&event)) {
     OnEnvelope(std::move(*envelope));
   } else if (auto* written = std::get_if<LogWriter::Written>(&event)) {
     OnWritten(std::move(*written));
   } else if (auto* outcome = std::get_if<OutcomeForPeer>(&event)) {
-    OutboxFor(outcome->peer).outcomes.push_back(std::move(outcome->outcome));
+    outbox_[outcome->peer].outcomes.push_back(std::move(outcome->outcome));
   } else if (auto* barrier = std::get_if<PendingBarrier>(&event)) {
-    AddBarrier(std::move(*barrier));
+    barriers_.Add(std::move(*barrier));
   } else if (auto* lost = std::get_if<ConnectionLostTo>(&event)) {
     forwarding_.OnConnectionLost(lost->peer);
   } else if (auto* ready = std::get_if<ReadyToPull>(&event)) {
@@ -274,43 +158,28 @@ void GroupLoop::Dispatch(InboxEvent event) {
   } else if (auto* pulled = std::get_if<StatePulled>(&event)) {
     OnPulled(std::move(*pulled));
   } else if (auto* added = std::get_if<GroupsAdded>(&event)) {
-    // New groups get the time to elect their first leaders.
-    const uint32_t count = added->all.empty() ? 0 : added->all.back().until;
-    for (uint32_t i = group_count_; i < count; ++i)
-      freshness_.Confirm(GroupId(i), clock_->MonotonicNow());
-    AddGroups(added->all, Replay());
+    groups_.OnGroupsAdded(added->all);
   } else {
     balancer_.OnDrainRequested(std::get<DrainRequested>(event));
-    next_report_ = clock_->MonotonicNow();  // The others are to know at once.
+    reporter_.SendAtNextRefresh();  // The others are to know at once.
   }
 }
 
 void GroupLoop::OnEnvelope(Envelope envelope) {
   const NodeId from = envelope.from;
-  heard_at_[from] = clock_->MonotonicNow();
   if (envelope.sent_at != absl::InfinitePast()) {
     cluster_clock_.OnPeerTime(from, envelope.sent_at);
   }
   for (auto& [id, message] : envelope.messages) {
-    Group* const group = FindGroup(id);
+    RaftGroup* const group = groups_.Find(id);
     if (group == nullptr || message.to != options_.self) continue;
-    group->raft->core().Step(std::move(message));
+    group->core().Step(std::move(message));
   }
-  for (ForwardedProposal& proposal : envelope.proposals) {
-    OnForwardedProposal(from, std::move(proposal));
-  }
-  for (ForwardedOutcome& forwarded : envelope.outcomes) {
-    const std::optional<GroupId> bounced =
-        forwarding_.OnOutcome(forwarded.request, std::move(forwarded.outcome));
-    if (bounced.has_value()) OnNotLeading(*bounced, from);
-  }
-  for (const ForwardedRead& read : envelope.reads) OnForwardedRead(from, read);
-  for (const ForwardedReadIndex& answer : envelope.read_indexes) {
-    OnReadIndex(from, answer);
-  }
+  proposals_.OnEnvelope(envelope);
+  barriers_.OnEnvelope(envelope);
   if (envelope.report != nullptr) {
     cluster_clock_.OnPeerReport(envelope.report->time);
-    HearElsewhere(from, *envelope.report);
+    groups_.OnReport(from, *envelope.report);
     reports_.Hear(from, std::move(envelope.report), clock_->MonotonicNow());
   }
 }
@@ -326,15 +195,15 @@ void GroupLoop::OnWritten(LogWriter::Written written) {
   log_write_time_ += (took - log_write_time_) / 8;
   log_->Publish(written.batch);
   for (const LogHardState& state : written.batch.hard_states) {
-    FindGroup(state.group)
-        ->raft->core()
+    groups_.Find(state.group)
+        ->core()
         .OnHardStatePersisted({state.term, state.vote, state.recovering});
   }
   const std::vector<LogEntry>& entries = written.batch.entries;
   for (size_t i = 0; i < entries.size(); ++i) {
     const LogEntry& entry = entries[i];
     if (i + 1 < entries.size() && entries[i + 1].group == entry.group) continue;
-    FindGroup(entry.group)->raft->core().OnPersisted(entry.index, entry.term);
+    groups_.Find(entry.group)->core().OnPersisted(entry.index, entry.term);
   }
   for (auto& [group, message] : std::exchange(writing_sends_, {})) {
     QueueMessage(group, std::move(message));
@@ -344,7 +213,7 @@ void GroupLoop::OnWritten(LogWriter::Written written) {
 // The one that leads, or that we were told of, knows most.
 std::vector<NodeId> GroupLoop::SourcesFor(GroupId group, NodeId first) const {
   std::vector<NodeId> sources;
-  for (const NodeId node : cells_.NodesOf(group)) {
+  for (const NodeId node : groups_.cells().NodesOf(group)) {
     if (node == options_.self) continue;
     sources.insert(node == first ? sources.begin() : sources.end(), node);
   }
@@ -352,13 +221,13 @@ std::vector<NodeId> GroupLoop::SourcesFor(GroupId group, NodeId first) const {
 }
 
 void GroupLoop::OnPulled(StatePulled pulled) {
-  Group& group = *FindGroup(pulled.group);
+  RaftGroup& group = *groups_.Find(pulled.group);
   if (!pulled.position.ok()) {
     LogWarning(absl::StrCat("group ", pulled.group.value(),
                             ": the snapshot transfer failed, will retry: ",
                             pulled.position.status().ToString()));
-    group.raft->installing = false;
-    group.raft->core().SnapshotFailed();
+    group.installing = false;
+    group.core().SnapshotFailed();
     return;
   }
   LogInfo(absl::StrCat("group ", pulled.group.value(), ": caught up to index ",
@@ -367,10 +236,10 @@ void GroupLoop::OnPulled(StatePulled pulled) {
   // must reach the disk all the same (raft.h).
   TakeReadys(group);
   if (failed_) return;
-  raft::Raft& core = group.raft->core();
+  raft::Raft& core = group.core();
   core.SnapshotInstalled(pulled.position->index, pulled.position->term,
                          MembershipOf(*pulled.position));
-  group.raft->OnStateInstalled(*pulled.position);
+  group.OnStateInstalled(*pulled.position);
   if (core.base_index() == core.last_index()) DropLog(pulled.group);
   log_->Trim(pulled.group, core.base_index());
   std::vector<ApplyWork> work;
@@ -390,14 +259,58 @@ void GroupLoop::DropLog(GroupId group) {
   next_batch_.cuts.push_back({group, 0});
 }
 
+void GroupLoop::OnTick(absl::Duration now) {
+  next_tick_ = now + options_.tick;
+  for (auto& [id, group] : groups_.replicas()) group.core().Tick();
+  if (std::optional<LogBatch> stalled = disks_.TakeStalled()) {
+    write_started_ = now;
+    writer_->Submit(*std::move(stalled));
+  }
+  applier_->OnTick(now);
+  proposals_.Expire(now);
+  for (auto& [id, group] : groups_.replicas()) {
+    group.Expire(now);
+    barriers_.local(id).Expire(now);
+  }
+  barriers_.ExpireRemote(now);
+  ProbeFreshness(now);
+  trimmer_.EraseOldLog(now);
+  if (log_->ErasingIsDue()) log_marked_ = false;
+  trimmer_.BoundMemory(now);
+  for (auto& [id, group] : groups_.replicas()) {
+    disks_.Judge(group);
+    leads_at_home_[id.value()] = balancer_.LeadsAtHome(group);
+    handover_.HandOver(group);
+    reporter_.MaybeLogLeader(group, now);
+  }
+  if (handover_.CompleteTakeovers()) next_probe_ = now;
+  groups_.PublishRemoteLeaders();
+  if (balancer_.BeginRound(now)) {
+    handover_.InviteLearners(*groups_.Find(kMetaGroup));
+    for (auto& [id, group] : groups_.replicas()) balancer_.Balance(group);
+  }
+  reporter_.Refresh(now, log_write_time_, LogWritePending(now));
+  cluster_clock_.KeepOnly(groups_.OtherNodes());
+}
+
+void GroupLoop::ProbeFreshness(absl::Duration now) {
+  if (now < next_probe_) return;
+  next_probe_ = now + options_.probe_period;
+  for (const auto& [id, group] : groups_.replicas()) {
+    if (!groups_.HasGroup(id)) continue;
+    if (auto probe = freshness_.Probe(id, now))
+      barriers_.local(id).Add(*std::move(probe));
+  }
+}
+
 // What spares have been waiting for leaves in one turn, of all groups, and so
 // takes one write there. A leader that is to be replaced keeps nobody waiting:
 // its successor must have everything.
 void GroupLoop::AdvanceAll(absl::Duration now) {
   bool holds_back = false;
-  for (Group& group : groups_) {
-    raft::Raft& core = group.raft->core();
-    core.HoldBackFromSpares(group.leads_at_home && now < spares_due_);
+  for (auto& [id, group] : groups_.replicas()) {
+    raft::Raft& core = group.core();
+    core.HoldBackFromSpares(leads_at_home_[id.value()] && now < spares_due_);
     Advance(group);
     holds_back |= core.HoldsBack();
   }
@@ -405,20 +318,16 @@ void GroupLoop::AdvanceAll(absl::Duration now) {
                            : absl::InfiniteDuration();
 }
 
-void GroupLoop::Advance(Group& group) {
-  RaftGroup& raft = *group.raft;
-  const uint32_t id = raft.id().value();
+void GroupLoop::Advance(RaftGroup& group) {
   // What changes in the catalogue concerns every node.
-  raft.core().set_commit_may_wait(raft.id() != kMetaGroup &&
-                                  followings_[id] == 0);
-  TakeBackIfDeposed(raft);
-  ProposeWaiting(raft);
-  AskReads(group);
+  group.core().set_commit_may_wait(group.id() != kMetaGroup &&
+                                   followings_[group.id().value()] == 0);
+  proposals_.TakeBackIfDeposed(group);
+  ProposeWaiting(group);
+  barriers_.AskLocal(group);
   TakeReadys(group);
   SubmitCommitted(group);
-  if (HasGroup(raft.id())) {
-    leaders_[id].store(raft.core().leader().value(), std::memory_order_relaxed);
-  }
+  groups_.PublishLeader(group);
 }
 
 // While the disk is busy small proposals wait for the next write and ride on it
@@ -449,14 +358,13 @@ int64_t GroupLoop::StampFor(GroupId group) const {
       state_->Applied(group).stamp_ms);
 }
 
-void GroupLoop::TakeReadys(Group& group) {
-  while (!failed_ && group.raft->core().HasReady()) TakeReady(group);
+void GroupLoop::TakeReadys(RaftGroup& group) {
+  while (!failed_ && group.core().HasReady()) TakeReady(group);
 }
 
-void GroupLoop::TakeReady(Group& group) {
-  RaftGroup& raft = *group.raft;
-  const GroupId id = raft.id();
-  raft::Ready ready = raft.core().TakeReady();
+void GroupLoop::TakeReady(RaftGroup& group) {
+  const GroupId id = group.id();
+  raft::Ready ready = group.core().TakeReady();
   if (ready.hard_state.has_value()) {
     const raft::HardState& state = *ready.hard_state;
     std::erase_if(next_batch_.hard_states,
@@ -471,7 +379,7 @@ void GroupLoop::TakeReady(Group& group) {
          entry.payload_crc, std::move(entry.payload)});
   }
   for (raft::Message& message : ready.messages) {
-    if (const absl::Status status = raft.FillPayloads(message); !status.ok()) {
+    if (const absl::Status status = group.FillPayloads(message); !status.ok()) {
       return Fail(status);
     }
     QueueMessage(id, std::move(message));
@@ -480,14 +388,14 @@ void GroupLoop::TakeReady(Group& group) {
     next_sends_.emplace_back(id, std::move(message));
   }
   for (const raft::ReadReady& read : ready.reads) {
-    AnswerRead(id, read.context, read.index);
+    barriers_.Answer(group, read.context, read.index);
   }
   for (const uint64_t context : ready.failed_reads) {
-    AnswerRead(id, context,
-               MakeError(ErrorReason::kNoLeader, "leadership was lost"));
+    barriers_.Answer(group, context,
+                     MakeError(ErrorReason::kNoLeader, "leadership was lost"));
   }
   if (ready.snapshot.has_value()) {
-    raft.installing = true;
+    group.installing = true;
     LogInfo(absl::StrCat(
         "group ", id.value(),
         ": too far behind the log; transferring a snapshot from node ",
@@ -500,7 +408,7 @@ void GroupLoop::TakeReady(Group& group) {
   }
 }
 
-void GroupLoop::SubmitCommitted(Group& group) {
+void GroupLoop::SubmitCommitted(RaftGroup& group) {
   if (failed_) return;
   std::vector<ApplyWork> work;
   // While an entry waits for space no others join it. Readers of what is
@@ -509,14 +417,14 @@ void GroupLoop::SubmitCommitted(Group& group) {
     const uint64_t queued = applier_->queued_bytes();
     if (queued >= options_.apply_bytes_max) return;
     absl::StatusOr<std::vector<ApplyWork>> committed =
-        group.raft->TakeCommitted(options_.apply_bytes_max - queued);
+        group.TakeCommitted(options_.apply_bytes_max - queued);
     if (!committed.ok()) return Fail(committed.status());
     work = *std::move(committed);
   }
   for (PendingBarrier& barrier :
-       group.barriers->TakeReleased(group.raft->handed_index())) {
-    work.push_back(ApplyBarrier{group.raft->id(), std::move(barrier.done),
-                                barrier.deadline});
+       barriers_.local(group.id()).TakeReleased(group.handed_index())) {
+    work.push_back(
+        ApplyBarrier{group.id(), std::move(barrier.done), barrier.deadline});
   }
   if (!work.empty()) applier_->Submit(std::move(work));
 }
@@ -546,6 +454,13 @@ bool GroupLoop::MustMarkLog() const {
          clock_->MonotonicNow() - write_ended_ >= options_.mark_idle_log_after;
 }
 
+absl::Duration GroupLoop::LogWritePending(absl::Duration now) const {
+  // A write that hangs tells before it ends. One that waits for space is not
+  // slow.
+  if (!writing_ || disks_.log_waits_for_space()) return absl::ZeroDuration();
+  return now - write_started_;
+}
+
 void GroupLoop::SendOutbox() {
   // Most turns write to few of the nodes that there are.
   for (auto& [peer, envelope] : std::exchange(outbox_, {})) {
@@ -562,20 +477,7 @@ void GroupLoop::SendOutbox() {
 
 void GroupLoop::QueueMessage(GroupId group, raft::Message message) {
   const NodeId to = message.to;
-  OutboxFor(to).messages.emplace_back(group, std::move(message));
-}
-
-Envelope& GroupLoop::OutboxFor(NodeId peer) { return outbox_[peer]; }
-
-GroupLoop::Group* GroupLoop::FindGroup(GroupId id) {
-  return const_cast<Group*>(std::as_const(*this).FindGroup(id));
-}
-
-const GroupLoop::Group* GroupLoop::FindGroup(GroupId id) const {
-  const auto at = std::lower_bound(
-      groups_.begin(), groups_.end(), id,
-      [](const Group& group, GroupId id) { return group.raft->id() < id; });
-  return at != groups_.end() && at->raft->id() == id ? &*at : nullptr;
+  outbox_[to].messages.emplace_back(group, std::move(message));
 }
 
 void GroupLoop::Fail(absl::Status status) {

@@ -2,7 +2,7 @@
 // proposals that wait to be packed into entries, and the proposers that wait
 // for their entries to be applied.
 //
-// Owned by the GroupLoop, for its turns. Survives a crash through the
+// Owned by the GroupTable, for the loop. Survives a crash through the
 // segment log (entries, hard state) and the replicated state.
 #ifndef TRIREME_REPLICATION_RAFT_GROUP_H_
 #define TRIREME_REPLICATION_RAFT_GROUP_H_

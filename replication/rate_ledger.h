@@ -2,7 +2,7 @@
 // that were read. It knows buckets by name only; what they stand for, and
 // their rates, is the asker's business (server/base/api/rate_limits.h).
 //
-// Owned by the GroupLoop, for its turns. Nothing survives a crash, or a
+// Owned by the ProposalRouter, for the loop. Nothing survives a crash, or a
 // change of the leader: every bucket is full then.
 #ifndef TRIREME_REPLICATION_RATE_LEDGER_H_
 #define TRIREME_REPLICATION_RATE_LEDGER_H_

@@ -2,7 +2,7 @@
 // one read-index question a group at a time: all callers that wait share the
 // next answer, and are released when this node has applied that far.
 //
-// Owned by the GroupLoop, for its turns. Nothing survives a crash.
+// Owned by the BarrierRouter, for the loop. Nothing survives a crash.
 #ifndef TRIREME_REPLICATION_READ_BARRIERS_H_
 #define TRIREME_REPLICATION_READ_BARRIERS_H_
 

@@ -3,7 +3,7 @@
 // proposed: so the rate is the shard's in the whole cluster
 // (docs/internals/decisions/0008).
 //
-// Owned by the GroupLoop, for its turns. Nothing survives a crash, or a
+// Owned by the ProposalRouter, for the loop. Nothing survives a crash, or a
 // change of the leader: every bucket is full then.
 #ifndef TRIREME_REPLICATION_SHARD_RATES_H_
 #define TRIREME_REPLICATION_SHARD_RATES_H_

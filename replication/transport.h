@@ -5,6 +5,7 @@
 #define TRIREME_REPLICATION_TRANSPORT_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -69,6 +70,9 @@ struct Envelope {
            reads.empty() && read_indexes.empty() && report == nullptr;
   }
 };
+
+// Ordered: the loop does the same things in the same order each time.
+using Outbox = std::map<NodeId, Envelope>;
 
 // Takes what peers send. Thread-safe; never blocks.
 class EnvelopeReceiver {

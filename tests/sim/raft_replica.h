@@ -3,7 +3,7 @@
 // order and keeps any prefix of what was pending in a crash; and a state
 // machine that only counts and hashes.
 //
-// It owns its core as GroupLoop does (group_loop.cc): what one does, the other
+// It owns its core as GroupTable and GroupLoop do: what they do, this replica
 // must do too. Used by the scenario interpreter (every step by hand) and by the
 // swarm (every step by dice). It checks what the disk alone can tell: that no
 // message leaves before what it depends on is durable.

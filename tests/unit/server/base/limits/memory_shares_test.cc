@@ -2,7 +2,7 @@
 
 #include "gtest/gtest.h"
 #include "proto/common/http/http_limits.h"
-#include "replication/group_loop.h"
+#include "replication/group_loop_options.h"
 #include "server/base/limits/limits.h"
 #include "server/broker/broker.h"
 #include "storage/state/state_machine.h"
