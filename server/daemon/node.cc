@@ -1,47 +1,27 @@
 #include "server/daemon/node.h"
 
 #include <algorithm>
-#include <filesystem>
-#include <system_error>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "replication/restore.h"
+#include "server/daemon/flush_thread.h"
+#include "server/daemon/reclaim_thread.h"
+#include "server/daemon/upkeep_thread.h"
 #include "server/tier/tiering.h"
-#include "storage/base/errors.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
 #include "storage/catalog/cell_commands.h"
-#include "storage/shards/retention.h"
 #include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {
 
-constexpr absl::Duration kUpkeepPeriod = absl::Milliseconds(500);
 constexpr absl::Duration kDrainCheckPeriod = absl::Milliseconds(50);
-// Longer than a reader relies on its catalog
-// (server/streams/reading/trim_horizons.cc), as StateMachine::AdoptTrims
-// requires.
-constexpr absl::Duration kExpiryPeriod = absl::Seconds(6);
-constexpr absl::Duration kReclaimPeriod = absl::Seconds(10);
-constexpr absl::Duration kObstacleLogDelay = absl::Minutes(1);
-constexpr absl::Duration kObstacleLogPeriod = absl::Hours(1);
-constexpr absl::Duration kDroppedLogLife = absl::Hours(24);
-constexpr size_t kForgottenLogsMax = 10'000;  // In one entry.
-constexpr absl::Duration kExpiryBarrierTimeout = absl::Seconds(2);
-// A quiet node flushes too, so that a restart replays little and the segment
-// log's files can be recycled.
-constexpr absl::Duration kFlushPeriod = absl::Minutes(1);
-constexpr absl::Duration kFlushPollPeriod = absl::Milliseconds(20);
 
 // Four stages, and what two peers send. Each worker adds one.
 constexpr size_t kCrewThreads = 6;
-
-std::string StorePath(const NodeOptions& options) {
-  return options.data_directory + "/store";
-}
 
 // DataLoss, with what is missing, when this disk does not hold everything the
 // node has promised (replication/restore.h).
@@ -141,8 +121,9 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const NodeOptions& options,
   state_options.nodes = options.nodes;
   state_options.folder_limit = node->folder_limit_;
   state_options.tier.cluster_id = node->cluster_id_;
-  ASSIGN_OR_RETURN(node->state_,
-                   StateMachine::Open(StorePath(options), state_options));
+  ASSIGN_OR_RETURN(
+      node->state_,
+      StateMachine::Open(StorePath(options.data_directory), state_options));
   Replay replay;
   ASSIGN_OR_RETURN(node->log_,
                    SegmentLog::Open(log_files, options.data_directory + "/log",
@@ -181,7 +162,7 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const NodeOptions& options,
       node->state_.get(), node->loop_.get(), &node->loop_->cluster_clock(),
       TierClaim::Disk{options.data_directory, identity.rejoined},
       options.tier_probe_period);
-  node->DescribeDisk();
+  node->MakeBackgroundThreads();
   node->FormCrew();
   return node;
 }
@@ -208,9 +189,40 @@ GroupLoopOptions Node::LoopOptionsFor(const Identity& identity) {
   return loop_options;
 }
 
+void Node::MakeBackgroundThreads() {
+  const BackgroundParts parts = {
+      .self = self_,
+      .clock = machine_.clock(),
+      .state = state_.get(),
+      .loop = loop_.get(),
+      .disk = {machine_.files(), options_.data_directory, folder_limit_.get(),
+               &state_->store(), log_.get()},
+      .removal_clock = {&state_->catalog(), loop_.get()},
+      .stop = &stop_,
+      .on_fatal = [this](const absl::Status& why) { OnFatal(why); }};
+  flusher_ = std::make_unique<FlushThread>(parts);
+  reclaimer_ = std::make_unique<ReclaimThread>(parts);
+  NodeReport report;
+  report.zone = options_.zone;
+  report.client_address = options_.client_address;
+  report.version = std::string(Version());
+  report.format_level = kFormatLevel;
+  const std::vector<NodeId>& cell =
+      options_.cell.empty() ? options_.nodes : options_.cell;
+  upkeep_ = std::make_unique<UpkeepThread>(
+      parts,
+      UpkeepThread::Parts{.report = std::move(report),
+                          .repair_turn = {self_, cell, repair_seed_},
+                          .producer_bytes_max = options_.producer_bytes_max,
+                          .time_file = &time_file_,
+                          .reclaimer = reclaimer_.get(),
+                          .tiering = tiering_.get(),
+                          .transport = transport_});
+}
+
 void Node::OnApplied(const CommittedEntry& entry, const ApplyResult& result) {
   if (observer_ != nullptr) observer_->OnApplied(entry, result);
-  if (state_->BlocksAreDue()) stages_.Call(store_stage_);
+  if (state_->store().BlocksAreDue()) stages_.Call(store_stage_);
   if (result.command != nullptr && ChangesCells(*result.command))
     TakePartInAddedGroups();
 }
@@ -269,15 +281,12 @@ void Node::Start() {
   const std::string suffix = absl::StrCat("-", self_.value());
   stages_.CallAt(loop_stage_, loop_->next_turn());
   stages_.Start(kCrewThreads + packers_.count() + responders_.count());
-  threads_.push_back(machine_.StartThread("catch-up" + suffix, [this] {
+  catch_up_thread_ = machine_.StartThread("catch-up" + suffix, [this] {
     while (catch_up_->WaitForWork()) catch_up_->RunOnce();
-  }));
-  threads_.push_back(
-      machine_.StartThread("upkeep" + suffix, [this] { RunUpkeep(); }));
-  threads_.push_back(
-      machine_.StartThread("flush" + suffix, [this] { RunFlushes(); }));
-  threads_.push_back(
-      machine_.StartThread("reclaim" + suffix, [this] { RunReclaimer(); }));
+  });
+  upkeep_->Start("upkeep" + suffix);
+  flusher_->Start("flush" + suffix);
+  reclaimer_->Start("reclaim" + suffix);
   tiering_->Start("tier" + suffix);
 }
 
@@ -305,14 +314,17 @@ void Node::Drain(absl::Duration timeout) {
 void Node::Stop() {
   if (stopping_.exchange(true)) return;
   stop_.Set();
-  if (loop_ == nullptr) return;
+  if (upkeep_ == nullptr) return;  // Open has failed.
   loop_->Stop();
   catch_up_->Stop();
   // What a full disk keeps from being flushed is in the segment log.
   state_->StopWaiting();
   stages_.Stop();
   tiering_->Stop();
-  threads_.clear();
+  catch_up_thread_.reset();
+  upkeep_->Join();
+  flusher_->Join();
+  reclaimer_->Join();
   // A mark vouches for the last batch, as on an idle log. What cannot be
   // written now was promised to nobody.
   log_->Write(LogBatch()).IgnoreError();
@@ -321,253 +333,8 @@ void Node::Stop() {
   }
 }
 
-bool Node::PauseUpkeep() { return !stop_.WaitFor(kUpkeepPeriod); }
-
-void Node::RunUpkeep() {
-  absl::Duration next_expiry = machine_.clock()->MonotonicNow();
-  while (PauseUpkeep()) {
-    ReplaceDamagedStore();
-    DescribeDisk();
-    time_file_.Save(loop_->cluster_clock());
-    producer_sweeper_.Sweep(*state_, *loop_, RemovalTime());
-    const absl::Duration now = machine_.clock()->MonotonicNow();
-    if (now < next_expiry) continue;
-    next_expiry = now + kExpiryPeriod;
-    if (state_->AdoptTrims()) has_new_trims_ = true;
-    ForgetDroppedLogs();
-    const absl::Status status = Expire();
-    // Damage is met by ReplaceDamagedStore.
-    if (!status.ok() && ReasonOf(status) != ErrorReason::kDiskFull &&
-        !(absl::IsDataLoss(status) && !state_->damage().ok())) {
-      OnFatal(status);
-    }
-  }
-}
-
-absl::Status Node::Expire() {
-  if (!state_->HasExpired(RemovalTime())) return absl::OkStatus();
-  const std::optional<ExpiryTime> time = ConfirmedRemovalTime();
-  return time ? state_->DropExpired(*time) : absl::OkStatus();
-}
-
-void Node::ForgetDroppedLogs() {
-  for (uint32_t number = 1; number < state_->catalog().group_count();
-       ++number) {
-    const GroupId group(number);
-    if (loop_->LeaderOf(group) != self_) continue;
-    v1::Command command;
-    for (const ShardKey& log :
-         state_->DroppedBefore(group, RemovalTime().HorizonMs(kDroppedLogLife),
-                               kForgottenLogsMax)) {
-      auto& named = *command.mutable_forget_logs()->add_logs();
-      named.set_stream_id(log.stream.value());
-      named.set_shard(log.shard.value());
-    }
-    if (!command.has_forget_logs()) continue;
-    // After a failure, the next round finds them again.
-    loop_->Propose(ProposalOfCommand(group, command.SerializeAsString(),
-                                     kExpiryPeriod,
-                                     [](const ProposalOutcome&) {}));
-  }
-}
-
-// The copies bound the number of partitions. That grows only with new entries,
-// so their time counts, and an idle node rewrites nothing.
-absl::StatusOr<bool> Node::KeepRaised() {
-  const auto time = ExpiryTime::Earlier(NewestStampMs(*state_) - kExpirySlackMs,
-                                        RemovalTime());
-  const uint64_t free = LookAtDisk().value_or(FolderLimit::Room()).free;
-  if (!state_->HasRaised(time, free)) return false;
-  const std::optional<ExpiryTime> confirmed = ConfirmedRemovalTime();
-  if (!confirmed) return false;
-  RETURN_IF_ERROR(
-      state_->KeepRaised(ExpiryTime::Earlier(time, *confirmed), free));
-  return true;
-}
-
-void Node::RunReclaimer() {
-  absl::Duration next_round = machine_.clock()->MonotonicNow();
-  for (absl::Duration pause = kUpkeepPeriod; !stop_.WaitFor(pause);) {
-    pause = kUpkeepPeriod;
-    const absl::Duration begun = machine_.clock()->MonotonicNow();
-    if (!has_new_trims_.exchange(false) && begun < next_round) continue;
-    next_round = begun + kReclaimPeriod;
-    const absl::StatusOr<FolderLimit::Room> disk = LookAtDisk();
-    if (!disk.ok()) {
-      NoteReclaimObstacle(std::string(disk.status().message()));
-      continue;
-    }
-    const absl::StatusOr<bool> has_worked =
-        state_->Reclaim(RemovalTime(), {disk->used + disk->free, disk->free},
-                        [this] { return ConfirmedRemovalTime(); });
-    NoteReclaimObstacle(state_->reclaim_obstacle());
-    // Damage is met by ReplaceDamagedStore.
-    if (!has_worked.ok() && !absl::IsDataLoss(has_worked.status()))
-      OnFatal(has_worked.status());
-    if (!has_worked.value_or(false)) continue;
-    next_round = begun;
-    // Puts get the disk half of the time, unless they need the space.
-    pause = disk->free < kBackgroundFreeBytesMin
-                ? absl::ZeroDuration()
-                : machine_.clock()->MonotonicNow() - begun;
-  }
-}
-
-void Node::NoteReclaimObstacle(const std::string& obstacle) {
-  const absl::Duration now = machine_.clock()->MonotonicNow();
-  absl::MutexLock lock(&obstacle_mu_);
-  if (obstacle.empty()) return obstructed_since_.reset();
-  if (!obstructed_since_.has_value()) {
-    obstructed_since_ = now;
-    next_obstacle_log_ = now + kObstacleLogDelay;
-  }
-  if (now < next_obstacle_log_) return;
-  next_obstacle_log_ = now + kObstacleLogPeriod;
-  LogWarning(absl::StrCat(
-      "node ", self_.value(),
-      " cannot free the space of deleted or expired records yet: ", obstacle));
-}
-
-std::optional<ExpiryTime> Node::ConfirmedRemovalTime() {
-  // Before the barriers, the node may have heard no clock but its own. After
-  // them, a retention period may have been raised already.
-  const ExpiryTime before = RemovalTime();
-  if (!AwaitFresh()) return std::nullopt;
-  return ExpiryTime::Earlier(before, RemovalTime());
-}
-
-bool Node::AwaitFresh() {
-  struct Barriers {
-    MonotonicEvent done;
-    std::atomic<uint32_t> left = 0;
-    std::atomic<bool> failed = false;
-  };
-  auto barriers = std::make_shared<Barriers>();
-  std::vector<GroupId> groups;
-  for (uint32_t group = 0; group < state_->catalog().group_count(); ++group) {
-    if (loop_->HasGroup(GroupId(group))) groups.emplace_back(group);
-  }
-  barriers->left = static_cast<uint32_t>(groups.size());
-  for (const GroupId group : groups) {
-    loop_->ReadBarrier(
-        {group, kExpiryBarrierTimeout, [barriers](const absl::Status& status) {
-           if (!status.ok()) barriers->failed = true;
-           if (--barriers->left == 0) barriers->done.Set();
-         }});
-  }
-  barriers->done.WaitFor(2 * kExpiryBarrierTimeout);
-  return barriers->left == 0 && !barriers->failed;
-}
-
 bool Node::AwaitFlush(absl::Duration timeout) {
-  const uint64_t request = ++flushes_requested_;
-  const absl::Duration deadline = machine_.clock()->MonotonicNow() + timeout;
-  while (flushes_served_ < request) {
-    if (machine_.clock()->MonotonicNow() >= deadline) return false;
-    if (stop_.WaitFor(kFlushPollPeriod)) return false;
-  }
-  return true;
-}
-
-void Node::RunFlushes() {
-  absl::Duration next_flush = machine_.clock()->MonotonicNow() + kFlushPeriod;
-  while (PauseUpkeep()) {
-    const absl::Duration now = machine_.clock()->MonotonicNow();
-    const uint64_t requests = flushes_requested_;
-    const bool is_awaited = requests > flushes_served_;
-    if (!is_awaited && !state_->FlushDue() && now < next_flush) continue;
-    next_flush = now + kFlushPeriod;
-    absl::Status status =
-        is_awaited ? state_->Flush() : state_->FlushAtLeisure();
-    if (status.ok()) {
-      flushes_served_ = requests;
-      // One partition at a time, so that a stop does not wait for all of them.
-      const absl::StatusOr<bool> has_moved = KeepRaised();
-      if (has_moved.value_or(false)) next_flush = now;
-      status = has_moved.status();
-    }
-    // Damage is met by ReplaceDamagedStore.
-    if (!status.ok() && ReasonOf(status) != ErrorReason::kDiskFull &&
-        !absl::IsDataLoss(status)) {
-      OnFatal(status);
-    }
-  }
-}
-
-absl::Status Node::CheckSpaceForNewStore() const {
-  ASSIGN_OR_RETURN(const FolderLimit::Room disk, LookAtDisk());
-  if (disk.free < state_->bytes_on_disk()) {
-    return absl::ResourceExhaustedError(absl::StrCat(
-        "a new store needs ", (state_->bytes_on_disk() >> 30) + 1,
-        " GiB of free space on the disk of ", options_.data_directory));
-  }
-  return absl::OkStatus();
-}
-
-void Node::ReplaceDamagedStore() {
-  const absl::Status damage = state_->damage();
-  if (damage.ok()) return repair_turn_.StepIntact(loop_->KnownNodes());
-  const std::string logged = repair_turn_.report().obstacle;
-  if (!repair_turn_.StepCorrupt(loop_->KnownNodes(), CheckSpaceForNewStore())) {
-    const std::string& obstacle = repair_turn_.report().obstacle;
-    if (obstacle == logged) return;
-    return LogError(
-        absl::StrCat("node ", self_.value(), ": ", damage.ToString(),
-                     "; the store cannot be replaced yet: ", obstacle));
-  }
-  // Kept, as the last copy there is should the peers be lost meanwhile.
-  const std::string store = StorePath(options_);
-  const std::string aside = store + ".damaged";
-  std::error_code ignored;  // If it is not gone, renaming says so.
-  std::filesystem::remove_all(aside, ignored);
-  const absl::Status renamed = machine_.files()->RenameFile(store, aside);
-  if (!renamed.ok()) return OnFatal(renamed);
-  OnFatal(absl::DataLossError(absl::StrCat(
-      damage.message(), "; the store was moved to ", aside,
-      "; restart the node, and it copies its state from its peers")));
-}
-
-ExpiryTime Node::RemovalTime() const {
-  return loop_->cluster_clock().ExpiryNow().Before(kExpirySlack);
-}
-
-absl::StatusOr<FolderLimit::Room> Node::LookAtDisk() const {
-  ASSIGN_OR_RETURN(const uint64_t free,
-                   machine_.files()->FreeBytes(options_.data_directory));
-  if (folder_limit_ == nullptr) {
-    return FolderLimit::Room{state_->bytes_on_disk() + log_->live_bytes(),
-                             free};
-  }
-  const FolderLimit::Room room = folder_limit_->Look();
-  return FolderLimit::Room{room.used, std::min(room.free, free)};
-}
-
-void Node::DescribeDisk() {
-  NodeReport report;
-  report.zone = options_.zone;
-  report.client_address = options_.client_address;
-  report.version = std::string(Version());
-  report.format_level = kFormatLevel;
-  report.repair = repair_turn_.report();
-  report.tier = tiering_->Report();
-  report.rejects_producers_of = producer_sweeper_.RejectingStream(
-      *state_, machine_.clock()->MonotonicNow());
-  report.waiting_nodes = transport_->WaitingNodes();
-  report.moved_nodes = transport_->MovedNodes();
-  const absl::StatusOr<FolderLimit::Room> disk = LookAtDisk();
-  // 0 means "not known"; a full disk has 1. The file system does not know of
-  // every limit, a quota for example.
-  if (disk.ok()) {
-    report.disk_free_bytes =
-        state_->waits_for_space() ? 1 : std::max<uint64_t>(disk->free, 1);
-    report.disk_used_bytes = disk->used;
-  }
-  {
-    absl::MutexLock lock(&obstacle_mu_);
-    const absl::Duration now = machine_.clock()->MonotonicNow();
-    report.reclaim_blocked = now - obstructed_since_.value_or(now);
-  }
-  loop_->DescribeSelf(std::move(report));
+  return flusher_->AwaitFlush(timeout);
 }
 
 void Node::OnFatal(const absl::Status& why) const {

@@ -10,7 +10,6 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,11 +22,9 @@
 #include "replication/group_loop.h"
 #include "replication/identity.h"
 #include "replication/log_writer.h"
-#include "replication/repair_turn.h"
 #include "replication/transport.h"
 #include "server/base/limits/limits_profile.h"
 #include "server/daemon/time_file.h"
-#include "server/streams/writing/producer_sweeper.h"
 #include "storage/base/clock.h"
 #include "storage/base/folder_limit.h"
 #include "storage/base/machine.h"
@@ -37,7 +34,10 @@
 
 namespace trireme {
 
+class FlushThread;
+class ReclaimThread;
 class Tiering;
+class UpkeepThread;
 
 struct NodeOptions {
   std::string zone;
@@ -116,42 +116,7 @@ class Node : private AppliedObserver {
   void OnStateReplaced(GroupId group) override;
   void TakePartInAddedGroups();
 
-  // Upkeep thread: expiry, and what the reports say of the disk.
-  void RunUpkeep();
-  // A thread of its own: on a full disk it waits for space that expiry may
-  // make. What outlives its partition is moved here, for the same reason.
-  void RunFlushes();
-  // A thread of its own too, because a rewrite takes seconds.
-  void RunReclaimer();
-  // False: the node stops.
-  bool PauseUpkeep();
-  // The first only shows whether anything is due. Records are removed by the
-  // second, which is nothing without a quorum
-  // (docs/internals/architecture.md#time).
-  ExpiryTime RemovalTime() const;
-  std::optional<ExpiryTime> ConfirmedRemovalTime();
-  absl::Status Expire();
-  // Removes the rows of logs that were dropped a day ago, in the groups that
-  // this node leads.
-  void ForgetDroppedLogs();
-  // Empty: nothing keeps the reclaimer from its work.
-  void NoteReclaimObstacle(const std::string& obstacle)
-      ABSL_LOCKS_EXCLUDED(obstacle_mu_);
-  // True if it has moved a partition.
-  absl::StatusOr<bool> KeepRaised();
-  // True once all groups here have applied what was committed before: a replica
-  // that lags may not know yet that a retention was raised.
-  bool AwaitFresh();
-  const std::vector<NodeId>& OwnCell() const {
-    return options_.cell.empty() ? options_.nodes : options_.cell;
-  }
-  // Once damaged records were read: puts the store aside and stops the process
-  // as soon as the peers can give it a new one. Until then the rest is served.
-  void ReplaceDamagedStore();
-  absl::Status CheckSpaceForNewStore() const;
-  // What the node takes of its disk, and what it may still take.
-  absl::StatusOr<FolderLimit::Room> LookAtDisk() const;
-  void DescribeDisk();
+  void MakeBackgroundThreads();
   void FormCrew();
   // Stops the process, unless the node is stopping anyway: waits for space are
   // broken off then, and what was promised is in the segment log.
@@ -177,25 +142,16 @@ class Node : private AppliedObserver {
   TimeFile time_file_{machine_.files(), options_.data_directory};
   Workers packers_{options_.worker_count, /*backlog_min=*/1};
   Workers responders_{options_.worker_count, /*backlog_min=*/32};
-
-  // Upkeep thread only.
-  RepairTurn repair_turn_{self_, OwnCell(), machine_.RandomBits()};
-  ProducerSweeper producer_sweeper_{options_.producer_bytes_max};
-  std::atomic<bool> has_new_trims_ = false;  // For the reclaimer.
-  absl::Mutex obstacle_mu_;
-  // Both are monotonic.
-  std::optional<absl::Duration> obstructed_since_ ABSL_GUARDED_BY(obstacle_mu_);
-  absl::Duration next_obstacle_log_ ABSL_GUARDED_BY(obstacle_mu_);
+  const uint64_t repair_seed_ = machine_.RandomBits();
   // Works at the loop, the log and the applier.
   const std::unique_ptr<Crew> crew_;  // Null: see NodeOptions::stages.
   Stages& stages_;
   Crew::Stage loop_stage_ = 0;
   Crew::Stage store_stage_ = 0;
-  std::vector<std::unique_ptr<Thread>> threads_;
-
-  // Calls of AwaitFlush, and how many of them preceded the last flush.
-  std::atomic<uint64_t> flushes_requested_ = 0;
-  std::atomic<uint64_t> flushes_served_ = 0;
+  std::unique_ptr<Thread> catch_up_thread_;
+  std::unique_ptr<FlushThread> flusher_;
+  std::unique_ptr<ReclaimThread> reclaimer_;
+  std::unique_ptr<UpkeepThread> upkeep_;
 
   std::atomic<bool> stopping_{false};
   MonotonicEvent stop_;  // Wakes who waits.

@@ -249,7 +249,7 @@ absl::Status FinishRestore(const DaemonFlags& flags, const NodeConfig& config,
         absl::StrCat("the restored store in ", data_directory,
                      " is missing; empty the directory, and restore it again"));
   }
-  return state->SkipTo(
+  return state->installer().SkipTo(
       RestoredIndex(lowest, meta.stamp_ms, times_ms[times_ms.size() / 2]));
 }
 

@@ -169,7 +169,7 @@ class Survivor {
           ASSIGN_OR_RETURN(committed.payload, log_->Read(group, entry.index));
         }
         RETURN_IF_ERROR(state_->Apply(committed).status());
-        if (state_->FlushDue()) RETURN_IF_ERROR(state_->Flush());
+        if (state_->flusher().FlushDue()) RETURN_IF_ERROR(state_->Flush());
       }
     }
     return absl::OkStatus();

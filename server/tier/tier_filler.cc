@@ -98,7 +98,8 @@ absl::Status TierFiller::FinishObject() {
   // All slices are complete before anything reads them.
   object.ends_slice = true;
   rows_.Add(object.Encode());
-  RETURN_IF_ERROR(state_->RestoreTierObject(object, slice_.retention));
+  RETURN_IF_ERROR(
+      state_->installer().RestoreTierObject(object, slice_.retention));
   writer_.reset();
   return absl::OkStatus();
 }

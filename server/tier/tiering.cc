@@ -92,7 +92,7 @@ absl::Duration Tiering::RunRound() {
     if (may_upload || !is_left.ok()) Note(Task::kUpload, is_left.status());
     if (!is_left.ok()) next_probe_ = started_;
   }
-  unswept_.merge(state_->TakeShrunkStreams());
+  unswept_.merge(state_->expiry().TakeShrunkStreams());
   ForgetOtherGroups(led);
   task_ = Task::kSweep;
   if (has_store && !renewal_.has_value()) AwaitClaim(is_ready);

@@ -53,6 +53,17 @@ std::vector<TimePartitions::Listed> PartitionTable::List() const {
   return all;
 }
 
+std::vector<PartitionView> PartitionTable::PartitionsOf(GroupId group) const {
+  std::vector<PartitionView> all;
+  for (const RetentionClass retention : kRetentionClasses) {
+    const TimePartitions& partitions = of(retention);
+    for (auto partition = partitions.FirstFrom(group, 0); partition;
+         partition = partitions.After(group, partition->number))
+      all.push_back(*partition);
+  }
+  return all;
+}
+
 void PartitionTable::LimitBytes(uint64_t bytes) {
   for (const auto& partitions : classes_) partitions->LimitBytes(bytes);
 }

@@ -39,6 +39,8 @@ class PartitionTable {
   size_t partition_count() const;
   std::vector<TimePartitions::Listed> List() const;
   void LimitBytes(uint64_t bytes);
+  // Those that hold blocks of the group: class by class, oldest first.
+  std::vector<PartitionView> PartitionsOf(GroupId group) const;
 
   // A block may be moved to another class: copied there, then gone here.
   // Whoever reads several partitions, and finds that this number has changed

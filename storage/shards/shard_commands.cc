@@ -1,5 +1,6 @@
 #include "storage/shards/shard_commands.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -244,6 +245,25 @@ absl::StatusOr<Producers::Changes> DecideProducerCommand(
     all.Append(std::move(changes));
   }
   return all;
+}
+
+ShardDecision DecideTierObject(const ShardTable& shards, GroupId group,
+                               const TierObject& object) {
+  ShardDecision decision;
+  for (const TierRange& range : object.ranges) {
+    const ShardKey log = object.PlaceOf(range).log;
+    std::optional<ShardRecord> record = shards.Find(group, log);
+    if (!record || !record->exists() || record->tiered_until != range.from()) {
+      return {MakeError(
+          ErrorReason::kResourceInUse,
+          absl::StrCat("object ", object.name().ToString(),
+                       " does not continue log ", range.log.value()))};
+    }
+    record->tiered_until = range.until();
+    record->local_from = std::max(record->local_from, range.until());
+    decision.changes.push_back({log, *std::move(record)});
+  }
+  return decision;
 }
 
 v1::Command SweepCommandOf(std::span<const Producers::Sweep> sweeps) {

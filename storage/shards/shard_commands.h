@@ -12,6 +12,7 @@
 #include "storage/base/ids.h"
 #include "storage/shards/producers.h"
 #include "storage/shards/shard_table.h"
+#include "storage/tier/tier_object.h"
 
 namespace trireme {
 
@@ -44,6 +45,9 @@ ShardDecision DecideShardCommand(const ShardTable& shards,
 absl::StatusOr<Producers::Changes> DecideProducerCommand(
     const Producers& producers, const Producers::EntryPlace& place,
     const v1::Command& command, Producers::ReadRow read);
+// For the registration of an object in the tier.
+ShardDecision DecideTierObject(const ShardTable& shards, GroupId group,
+                               const TierObject& object);
 // The command that makes these sweeps.
 v1::Command SweepCommandOf(std::span<const Producers::Sweep> sweeps);
 

@@ -16,17 +16,11 @@ absl::StatusOr<std::unique_ptr<TimePartitions>> TimePartitions::Open(
     Store* store, const TimePartitionsOptions& options) {
   std::unique_ptr<TimePartitions> partitions(
       new TimePartitions(store, options));
-  RETURN_IF_ERROR(partitions->LoadRows());
+  RETURN_IF_ERROR(store->ForEachRow(
+      Key(KeyKind::kPartition),
+      [&](auto key, auto value) { return partitions->LoadRow(key, value); }));
   RETURN_IF_ERROR(partitions->SortOutFamilies());
   return partitions;
-}
-
-absl::Status TimePartitions::LoadRows() {
-  const Key prefix(KeyKind::kPartition);
-  const auto rows = store_->NewIterator(store_->tables(), prefix.PrefixEnd());
-  for (rows->Seek(prefix.view()); rows->Valid(); rows->Next())
-    RETURN_IF_ERROR(LoadRow(rows->key(), rows->value()));
-  return rows->status();
 }
 
 absl::Status TimePartitions::LoadRow(absl::string_view key,

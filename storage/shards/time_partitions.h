@@ -148,7 +148,6 @@ class TimePartitions {
   TimePartitions(Store* store, const TimePartitionsOptions& options)
       : store_(store), options_(options) {}
 
-  absl::Status LoadRows();
   absl::Status LoadRow(absl::string_view key, absl::string_view value);
   absl::Status SortOutFamilies();
   bool MustRoll(const Arrival& arrival) const;

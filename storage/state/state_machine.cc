@@ -8,41 +8,106 @@
 #include "proto/common/check.h"
 #include "storage/base/entry_payload.h"
 #include "storage/base/errors.h"
-#include "storage/base/fixed_ints.h"
 #include "storage/base/status_macros.h"
 #include "storage/catalog/catalog_commands.h"
-#include "storage/catalog/catalog_tables.h"
 #include "storage/consumer_groups/consumer_group_commands.h"
 #include "storage/shards/retention.h"
 #include "storage/shards/shard_commands.h"
+#include "storage/state/restored_shard.h"
+#include "storage/state/state_recovery.h"
+#include "storage/state/state_transfer.h"
+#include "storage/state/watched_digest.h"
+#include "storage/tables/table_commands.h"
 #include "trireme/internal/command.pb.h"
-#include "trireme/internal/log_rows.pb.h"
 
 namespace trireme {
+namespace {
 
-StateMachine::~StateMachine() = default;
+// The shard that a batch of the entry at `index` may be written to.
+absl::StatusOr<ShardRecord> AdmitBatch(const ShardTable& shards, GroupId group,
+                                       const ShardKey& shard, LogIndex index) {
+  std::optional<ShardRecord> record = shards.Find(group, shard);
+  if (!record || !record->exists()) return ShardNotOpen(shard);
+  if (record->imported ||
+      (record->end && MakeCounter(index, 0) >= *record->end)) {
+    return MakeError(ErrorReason::kShardSealed,
+                     absl::StrCat("shard ", shard.shard.value(), " of stream ",
+                                  shard.stream.value(), " is closed"));
+  }
+  return *std::move(record);
+}
+
+// Returns a Producers::ReadRow for the group.
+auto ProducerRowReader(const Store& store, GroupId group) {
+  return [&store, group](ShardKey shard,
+                         ProducerRowId id) -> absl::StatusOr<ProducerRow> {
+    const absl::StatusOr<std::optional<std::string>> row =
+        store.Get(*store.tables(), ProducerKey({group, shard, id}).view());
+    RETURN_IF_ERROR(store.NoteRead(row.status()));
+    if (!row->has_value())
+      return absl::DataLossError("an archive of producers is missing");
+    return DecodeProducerRow(**row);
+  };
+}
+
+bool ParseCommand(absl::string_view bytes, v1::Command* command) {
+  return command->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
+}
+
+template <typename Decision>
+ApplyResult TakeApplyResult(Decision* decision) {
+  return {.status = std::move(decision->status),
+          .reply = std::move(decision->reply)};
+}
+
+// For a command that the entry's group cannot execute.
+absl::StatusOr<ApplyResult> RejectCommand(const CommittedEntry& entry,
+                                          const v1::Command& command) {
+  if (IsCatalogCommand(command) || IsShardCommand(command) ||
+      command.has_consumer_groups() || command.has_tables()) {
+    return ApplyResult{MakeError(
+        ErrorReason::kInvalidArgument,
+        "the command was sent to the wrong kind of replication group")};
+  }
+  // Skipping it would make this replica differ from its peers for good.
+  return absl::UnimplementedError(
+      absl::StrCat("entry ", entry.index, " of group ", entry.group.value(),
+                   " holds a command that this version does not know; "
+                   "upgrade this node"));
+}
+
+}  // namespace
+
+StateMachine::StateMachine(RecoveredState recovered)
+    : state_(std::move(recovered.stored)),
+      flusher_(state_.get(), recovered.positions),
+      writer_(state_.get(), &flusher_, std::move(recovered.writer_rows)) {}
+
+absl::StatusOr<std::unique_ptr<StateMachine>> StateMachine::Open(
+    const std::string& directory, const StateMachineOptions& options) {
+  ASSIGN_OR_RETURN(RecoveredState recovered, OpenState(directory, options));
+  return std::unique_ptr<StateMachine>(new StateMachine(std::move(recovered)));
+}
 
 absl::StatusOr<ApplyResult> StateMachine::Apply(const CommittedEntry& entry) {
   CHECK(entry.group.value() < kGroupCountMax, "no such group here");
-  absl::MutexLock lock(&write_mu_);
+  absl::MutexLock lock(&writer_.mu);
   AppliedPosition position = Applied(entry.group);
   if (entry.index <= position.index) return ApplyResult();
   CHECK(entry.index == position.index + 1,
         absl::StrCat("group ", entry.group.value(), " applies entry ",
                      entry.index, " after ", position.index));
-  RETURN_IF_ERROR(CheckMemory());
+  RETURN_IF_ERROR(flusher_.CheckMemory());
   position.index = entry.index;
   position.term = entry.term;
   if (entry.membership != nullptr) position.membership = entry.membership;
-  BeginBatch();
+  writer_.Begin();
   ApplyResult result;
   if (entry.has_payload) {
     ASSIGN_OR_RETURN(result, ApplyPayload(entry, &position));
   }
-  PutPosition(entry.group, position);
-  if (entry.group == kMetaGroup) batch_.MarkSelfContained();
-  RETURN_IF_ERROR(WriteBatch(entry.group));
-  PublishPosition(entry.group, position);
+  if (entry.group == kMetaGroup) writer_.batch().MarkSelfContained();
+  RETURN_IF_ERROR(writer_.CommitAt(entry.group, position));
   return result;
 }
 
@@ -54,26 +119,21 @@ absl::StatusOr<ApplyResult> StateMachine::ApplyPayload(
   // The proposers' stamps never go back; that shards are in order of time must
   // not hang on it.
   position->stamp_ms = std::max(position->stamp_ms, payload.stamp_ms);
-  if (payload.kind == PayloadKind::kCommand)
-    return ApplyCommand(entry, payload.command, position->stamp_ms);
-  return ApplyRecords(entry, payload, position->stamp_ms);
+  if (payload.kind != PayloadKind::kCommand)
+    return ApplyRecords(entry, payload, position->stamp_ms);
+  const auto command = std::make_shared<v1::Command>();
+  if (!ParseCommand(payload.command, command.get()))
+    return absl::DataLossError("an entry holds a malformed command");
+  ASSIGN_OR_RETURN(
+      ApplyResult result,
+      entry.group == kMetaGroup
+          ? ExecuteInMetaGroup(entry, *command, position->stamp_ms)
+          : ExecuteInDataGroup(entry, *command, position->stamp_ms));
+  result.command = command;
+  return result;
 }
 
 // --- records ---
-
-absl::StatusOr<ShardRecord> StateMachine::Admit(GroupId group,
-                                                const ShardKey& shard,
-                                                LogIndex index) const {
-  std::optional<ShardRecord> record = shards_.Find(group, shard);
-  if (!record || !record->exists()) return ShardNotOpen(shard);
-  if (record->imported ||
-      (record->end && MakeCounter(index, 0) >= *record->end)) {
-    return MakeError(ErrorReason::kShardSealed,
-                     absl::StrCat("shard ", shard.shard.value(), " of stream ",
-                                  shard.stream.value(), " is closed"));
-  }
-  return *std::move(record);
-}
 
 absl::StatusOr<ApplyResult> StateMachine::ApplyRecords(
     const CommittedEntry& entry, const DecodedPayload& payload,
@@ -85,7 +145,7 @@ absl::StatusOr<ApplyResult> StateMachine::ApplyRecords(
       admitted;
   for (const ShardBatch& batch : payload.batches) {
     absl::StatusOr<ShardRecord> record =
-        Admit(entry.group, batch.shard, entry.index);
+        AdmitBatch(shards(), entry.group, batch.shard, entry.index);
     if (!record.ok()) {
       result.batches.push_back({record.status(), {batch.shard}});
       continue;
@@ -101,7 +161,7 @@ absl::StatusOr<ApplyResult> StateMachine::ApplyRecords(
     record->GoOnIn(retention);
     record->next = first + written.record_count;
     record->last_arrival_ms = stamp_ms;
-    PutShard(entry.group, {batch.shard, *std::move(record)});
+    writer_.PutShard(entry.group, {batch.shard, *std::move(record)});
     admitted[PlaceOf(retention)].push_back(&result.batches.back());
   }
   for (const RetentionClass retention : kRetentionClasses) {
@@ -109,6 +169,20 @@ absl::StatusOr<ApplyResult> StateMachine::ApplyRecords(
         PutBatches(entry, retention, admitted[PlaceOf(retention)], stamp_ms));
   }
   return result;
+}
+
+absl::StatusOr<AppliedBatch> StateMachine::Decide(const CommittedEntry& entry,
+                                                  const ShardBatch& batch,
+                                                  const ShardRecord& shard,
+                                                  int64_t stamp_ms) {
+  if (batch.stamped.empty()) return AppliedBatch{absl::OkStatus(), batch};
+  const auto read = ProducerRowReader(store(), entry.group);
+  ASSIGN_OR_RETURN(Producers::Decision decision,
+                   writer_.rows().producers[entry.group.value()].Decide(
+                       batch, {entry.index, stamp_ms, shard.created_s}, read));
+  if (decision.is_full) rejecting_stream_ = batch.shard.stream.value();
+  writer_.PutProducers(entry.group, std::move(decision.changes));
+  return std::move(decision.batch);
 }
 
 absl::Status StateMachine::PutBatches(
@@ -120,9 +194,9 @@ absl::Status StateMachine::PutBatches(
     bytes += batch->written.batch.size();
   ASSIGN_OR_RETURN(
       const Store::FamilyRef family,
-      partitions_->of(retention).Place(
+      state_->partitions->of(retention).Place(
           {entry.group, entry.index, entry.index, stamp_ms, stamp_ms, bytes},
-          &batch_));
+          &writer_.batch()));
   for (const AppliedBatch* applied : batches) {
     const ShardBatch& batch = applied->written;
     const Key key =
@@ -130,12 +204,13 @@ absl::Status StateMachine::PutBatches(
     const auto header =
         MakeBlockHeader(key.view(), batch.record_count, stamp_ms, batch.batch,
                         batch.is_compressed(), BlockLink::To(applied->follows));
-    batch_.PutBlock(*family, {.key = key,
-                              .header = header,
-                              .records = batch.batch,
-                              .owner = applied->OwnerOr(entry.payload),
-                              .is_encrypted = !batch.is_compressed() &&
-                                              BeginsSealed(batch.batch)});
+    writer_.batch().PutBlock(
+        *family,
+        {.key = key,
+         .header = header,
+         .records = batch.batch,
+         .owner = applied->OwnerOr(entry.payload),
+         .is_encrypted = !batch.is_compressed() && BeginsSealed(batch.batch)});
   }
   return absl::OkStatus();
 }
@@ -144,275 +219,180 @@ absl::Status StateMachine::PutBatches(
 
 absl::Status StateMachine::CheckCommand(absl::string_view bytes) {
   v1::Command command;
-  if (command.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
-    return absl::OkStatus();
+  if (ParseCommand(bytes, &command)) return absl::OkStatus();
   return MakeError(ErrorReason::kValidation,
                    "cannot store the request; check that all of its text is "
                    "valid UTF-8");
 }
 
-absl::StatusOr<ApplyResult> StateMachine::ApplyCommand(
-    const CommittedEntry& entry, absl::string_view bytes, int64_t stamp_ms) {
-  const auto command = std::make_shared<v1::Command>();
-  if (!command->ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
-    return absl::DataLossError("an entry holds a malformed command");
-  ASSIGN_OR_RETURN(ApplyResult result, Execute(entry, *command, stamp_ms));
-  result.command = command;
-  return result;
-}
-
-absl::StatusOr<ApplyResult> StateMachine::Execute(const CommittedEntry& entry,
-                                                  const v1::Command& command,
-                                                  int64_t stamp_ms) {
-  const bool is_meta = entry.group == kMetaGroup;
-  if (command.has_restore_stream() && is_meta)
-    return RestoreStream(entry.index, command, stamp_ms);
-  if (IsCatalogCommand(command) && is_meta)
+absl::StatusOr<ApplyResult> StateMachine::ExecuteInMetaGroup(
+    const CommittedEntry& entry, const v1::Command& command, int64_t stamp_ms) {
+  if (IsCatalogCommand(command))
     return ApplyToCatalog(entry.index, command, stamp_ms);
-  if (command.has_consumer_groups() && is_meta)
-    return ApplyToConsumerGroups(entry.index, command.consumer_groups());
-  if (command.has_tables() && is_meta)
-    return ApplyToTables(entry.index, command.tables(), stamp_ms);
-  if (command.has_claim_shards() && !is_meta)
-    return ApplyClaims(entry.group, command.claim_shards(), stamp_ms);
-  if (command.has_restore_shard() && !is_meta)
-    return RestoreShard(entry, command.restore_shard(), stamp_ms);
-  if (command.has_register_tier_object() && !is_meta)
-    return RegisterTierObject(entry, command.register_tier_object());
-  if ((command.has_release_producer() || command.has_sweep_producers()) &&
-      !is_meta)
-    return ApplyToProducers(entry, command, stamp_ms);
-  if (IsShardCommand(command) && !is_meta)
-    return ApplyToShards(entry, command, stamp_ms);
-  ApplyResult result;
-  if (IsCatalogCommand(command) || IsShardCommand(command) ||
-      command.has_consumer_groups() || command.has_tables()) {
-    result.status = MakeError(
-        ErrorReason::kInvalidArgument,
-        "the command was sent to the wrong kind of replication group");
-    return result;
+  if (command.has_consumer_groups()) {
+    ConsumerGroupsDecision decision = DecideConsumerGroups(
+        {leases().groups(), catalog(), entry.index}, command.consumer_groups());
+    writer_.PutConsumerGroups(std::move(decision.changes));
+    return TakeApplyResult(&decision);
   }
-  // Skipping it would make this replica differ from its peers for good.
-  return absl::UnimplementedError(
-      absl::StrCat("entry ", entry.index, " of group ", entry.group.value(),
-                   " holds a command that this version does not know; "
-                   "upgrade this node"));
+  if (!command.has_tables()) return RejectCommand(entry, command);
+  TablesDecision decision = DecideTables(
+      {tables().tables(), entry.index, stamp_ms}, command.tables());
+  writer_.PutTables(std::move(decision.changes));
+  return TakeApplyResult(&decision);
 }
 
 ApplyResult StateMachine::ApplyToCatalog(LogIndex index,
                                          const v1::Command& command,
                                          int64_t stamp_ms) {
+  ConsumerGroups restored;
+  if (command.has_restore_stream()) {
+    const absl::Status decoded =
+        DecodeRestoredGroups(command.restore_stream(), index, &restored);
+    if (!decoded.ok()) return {decoded};
+  }
   CatalogDecision decision = DecideCatalogCommand(
-      {catalog_, next_stream_id_, catalog_.group_count()}, command, stamp_ms);
-  ApplyResult result;
-  result.status = std::move(decision.status);
-  result.reply = std::move(decision.reply);
-  if (decision.next_stream_id) PutNextStreamId(*decision.next_stream_id);
+      {catalog(), writer_.rows().next_stream_id, catalog().group_count()},
+      command, stamp_ms);
+  if (decision.next_stream_id)
+    writer_.PutNextStreamId(*decision.next_stream_id);
   if (decision.put != nullptr) {
     if (command.has_forget_shards()) {
-      PutConsumerGroups(
-          ForgetLeases(leases_.groups(), catalog_, *decision.put, index));
+      writer_.PutConsumerGroups(
+          ForgetLeases(leases().groups(), catalog(), *decision.put, index));
     }
-    PutStream(std::move(decision.put));
+    writer_.PutStream(decision.put);
+    if (command.has_restore_stream()) {
+      writer_.PutConsumerGroups(
+          RestoreConsumerGroups(restored, decision.put->id, index));
+    }
   }
   if (decision.remove) {
-    RemoveStream(*decision.remove);
-    PutConsumerGroups(
-        RemoveConsumerGroupsOf(leases_.groups(), *decision.remove));
+    writer_.RemoveStream(*decision.remove);
+    writer_.PutConsumerGroups(
+        RemoveConsumerGroupsOf(leases().groups(), *decision.remove));
   }
-  if (decision.account) PutAccount(*decision.account);
-  return result;
+  if (decision.account) writer_.PutAccount(*decision.account);
+  return TakeApplyResult(&decision);
 }
 
-ApplyResult StateMachine::ApplyToShards(const CommittedEntry& entry,
-                                        const v1::Command& command,
-                                        int64_t stamp_ms) {
-  ShardDecision decision =
-      DecideShardCommand(shards_, producers_[entry.group.value()], entry.group,
-                         entry.index, stamp_ms, command);
+absl::StatusOr<ApplyResult> StateMachine::ExecuteInDataGroup(
+    const CommittedEntry& entry, const v1::Command& command, int64_t stamp_ms) {
+  const GroupId group = entry.group;
+  if (command.has_claim_shards()) {
+    ClaimsDecision decision = DecideClaims(writer_.rows().claims[group.value()],
+                                           command.claim_shards(), stamp_ms);
+    writer_.PutClaims(group, std::move(decision.claims));
+    return ApplyResult{.reply = std::move(decision.reply)};
+  }
+  if (command.has_restore_shard())
+    return RestoreShard(entry, command.restore_shard(), stamp_ms);
+  if (command.has_register_tier_object())
+    return RegisterTierObject(entry, command.register_tier_object());
+  const Producers& producers = writer_.rows().producers[group.value()];
+  if (command.has_release_producer() || command.has_sweep_producers()) {
+    ASSIGN_OR_RETURN(
+        Producers::Changes changes,
+        DecideProducerCommand(producers, {entry.index, stamp_ms}, command,
+                              ProducerRowReader(store(), group)));
+    writer_.PutProducers(group, std::move(changes));
+    return ApplyResult();
+  }
+  if (!IsShardCommand(command)) return RejectCommand(entry, command);
+  ShardDecision decision = DecideShardCommand(shards(), producers, group,
+                                              entry.index, stamp_ms, command);
   for (const ShardChange& change : decision.changes)
-    PutShard(entry.group, change);
-  PutProducers(entry.group, std::move(decision.producers));
-  ApplyResult result;
-  result.status = std::move(decision.status);
-  result.reply = std::move(decision.reply);
-  return result;
+    writer_.PutShard(group, change);
+  writer_.PutProducers(group, std::move(decision.producers));
+  return TakeApplyResult(&decision);
 }
 
-ApplyResult StateMachine::ApplyClaims(GroupId group,
-                                      const v1::ClaimShardsCommand& command,
-                                      int64_t stamp_ms) {
-  ClaimsDecision decision =
-      DecideClaims(claims_[group.value()], command, stamp_ms);
-  PutClaims(group, std::move(decision.claims));
-  ApplyResult result;
-  result.reply = std::move(decision.reply);
-  return result;
+absl::StatusOr<ApplyResult> StateMachine::RestoreShard(
+    const CommittedEntry& entry, const v1::RestoreShardCommand& command,
+    int64_t stamp_ms) {
+  RestoredShard restored;
+  const absl::Status decided =
+      DecideRestoredShard(shards(), entry, command, stamp_ms, &restored);
+  if (!decided.ok()) return ApplyResult{decided};
+  const ShardRecord& record = restored.change.record;
+  writer_.PutShard(entry.group, restored.change);
+  RETURN_IF_ERROR(writer_.PutBlocks(
+      entry.group, ClassOfRetention(record.retention), restored.blocks,
+      [&](ShardKey) { return record.imported; }));
+  return ApplyResult();
 }
 
-// --- one batch ---
-
-void StateMachine::BeginBatch() {
-  batch_.Clear();
-  shard_changes_.clear();
-  put_streams_.clear();
-  removed_streams_.clear();
-  put_claims_.reset();
-  put_producers_ = {};
-  replaces_producers_ = false;
-  put_account_.reset();
-  consumer_group_changes_.clear();
-  installed_consumer_groups_.reset();
-  table_changes_.clear();
-}
-
-void StateMachine::PutShard(GroupId group, const ShardChange& change) {
-  const Key key = ShardStateKey({group, change.shard});
-  if (change.is_removed) {
-    batch_.Delete(*store_->tables(), key.view());
-  } else {
-    batch_.Put(*store_->tables(), key.view(), EncodeShardRecord(change.record));
+absl::StatusOr<ApplyResult> StateMachine::RegisterTierObject(
+    const CommittedEntry& entry, absl::string_view row) {
+  absl::StatusOr<TierObject> object = TierObject::Decode(entry.group, row);
+  if (!object.ok()) {
+    return ApplyResult{
+        MakeError(ErrorReason::kInvalidArgument, object.status().message())};
   }
-  shard_changes_.push_back(change);
+  const ShardDecision decision =
+      DecideTierObject(shards(), entry.group, *object);
+  if (!decision.status.ok()) return ApplyResult{decision.status};
+  object->index = entry.index;
+  RETURN_IF_ERROR(state_->tier_index.Add(*object, &writer_.batch()));
+  for (const ShardChange& change : decision.changes)
+    writer_.PutShard(entry.group, change);
+  return ApplyResult();
 }
 
-void StateMachine::PutStream(std::shared_ptr<const Stream> stream) {
-  batch_.Put(*store_->tables(), StreamKey(stream->id).view(),
-             EncodeStream(*stream));
-  put_streams_.push_back(std::move(stream));
+// --- access to the state ---
+
+// One that was added is known once the catalogue here tells of it.
+absl::Status StateMachine::CheckKnown(GroupId group) const {
+  if (group.value() < catalog().group_count()) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      "replication group ", group.value(), " does not exist on this node"));
 }
 
-void StateMachine::RemoveStream(StreamId id) {
-  batch_.Delete(*store_->tables(), StreamKey(id).view());
-  removed_streams_.push_back(id);
+absl::StatusOr<std::unique_ptr<StateSource>> StateMachine::OpenSource(
+    GroupId group, absl::string_view held) {
+  RETURN_IF_ERROR(CheckKnown(group));
+  return OpenSnapshotSource(*state_, shard_log_, flusher_, &writer_, group,
+                            held);
 }
 
-void StateMachine::PutClaims(GroupId group, Claims claims) {
-  batch_.Put(*store_->tables(), ClaimsKey(group).view(), EncodeClaims(claims));
-  put_claims_ = std::move(claims);
+absl::StatusOr<std::unique_ptr<DigestSource>> StateMachine::OpenDigest(
+    GroupId group) {
+  RETURN_IF_ERROR(CheckKnown(group));
+  return OpenWatchedDigest(state_.get(), &writer_, group);
 }
 
-void StateMachine::PutNextStreamId(uint32_t id) {
-  next_stream_id_ = id;
-  std::string value;
-  AppendLittle(id, &value);
-  batch_.Put(*store_->tables(), NextStreamIdKey().view(), value);
-}
-
-void StateMachine::PutAccount(const AccountSettings& account) {
-  batch_.Put(*store_->tables(), AccountKey().view(), EncodeAccount(account));
-  put_account_ = account;
-}
-
-void StateMachine::PutPosition(GroupId group, const AppliedPosition& position) {
-  v1::GroupRow row;
-  row.set_applied_index(position.index);
-  row.set_applied_term(position.term);
-  row.set_stamp_ms(position.stamp_ms);
-  row.set_installed_index(position.installed);
-  if (position.membership != nullptr) row.set_membership(*position.membership);
-  batch_.Put(*store_->tables(), GroupKey(group).view(),
-             row.SerializeAsString());
-}
-
-absl::Status StateMachine::WriteBatch(GroupId group) {
-  // Nothing fails from here on but what stops the node.
-  RETURN_IF_ERROR(ApplyProducers(group));
-  RETURN_IF_ERROR(store_->Write(&batch_));
-  unflushed_bytes_.fetch_add(batch_.bytes(), std::memory_order_relaxed);
-  shards_.Publish(group, shard_changes_);
-  for (const StreamId id : removed_streams_) catalog_.Remove(id);
-  for (auto& stream : put_streams_) catalog_.Put(std::move(stream));
-  if (put_claims_) claims_[group.value()] = *std::exchange(put_claims_, {});
-  if (put_account_) catalog_.PutAccount(*put_account_);
-  PublishConsumerGroups();
-  tables_.Publish(table_changes_);
+absl::Status StateMachine::Distrust(absl::string_view why) {
+  // As every read of records that finds damage.
+  state_->store->NoteRead(absl::DataLossError(why)).IgnoreError();
   return absl::OkStatus();
 }
 
-void StateMachine::PublishPosition(GroupId group,
-                                   const AppliedPosition& position) {
-  {
-    absl::MutexLock lock(&positions_mu_);
-    applied_[group.value()] = position;
-  }
-  TellWatches(group, position.index);
-}
-
-// --- positions, flush ---
-
-AppliedPosition StateMachine::Applied(GroupId group) const {
-  absl::MutexLock lock(&positions_mu_);
-  CHECK(group.value() < applied_.size(), "no such group here");
-  return applied_[group.value()];
-}
-
-AppliedPosition StateMachine::Durable(GroupId group) const {
-  absl::MutexLock lock(&positions_mu_);
-  CHECK(group.value() < durable_.size(), "no such group here");
-  return durable_[group.value()];
-}
-
-absl::Status StateMachine::Flush() {
-  const Store::Hurry hurry(*store_);
-  return FlushAtLeisure();
-}
-
-absl::Status StateMachine::FlushAtLeisure() {
-  absl::MutexLock flush_lock(&flush_mu_);
-  std::vector<AppliedPosition> positions;
-  {
-    absl::MutexLock lock(&positions_mu_);
-    positions = applied_;  // Written before this moment, so flushed below.
-  }
-  auto tiered =
-      std::make_shared<const LogHorizons::Tiered>(shards_.TieredLogs());
-  const uint64_t bytes = unflushed_bytes_.exchange(0);
-  flushing_bytes_ = bytes;
-  absl::Status flushed = store_->Flush();
-  flushing_bytes_ = 0;
-  if (!flushed.ok()) {
-    unflushed_bytes_.fetch_add(bytes);
-    return flushed;
-  }
-  {
-    absl::MutexLock lock(&positions_mu_);
-    for (size_t group = 0; group < positions.size(); ++group) {
-      if (positions[group].index > durable_[group].index)
-        durable_[group] = positions[group];
-    }
-    durably_tiered_ = std::move(tiered);
-  }
-  return partitions_->PrepareNext();
-}
-
 void StateMachine::StopWaiting() {
-  store_->StopWaiting();
-  if (TierCache* const cache = tier_reader_.cache()) cache->Stop();
+  state_->store->StopWaiting();
+  if (TierCache* const cache = tier().cache()) cache->Stop();
 }
 
-bool StateMachine::FlushDue() const {
-  return unflushed_bytes_.load(std::memory_order_relaxed) >=
-         options_.memtable_bytes_max / 2;
+void StateMachine::InspectProducers(
+    GroupId group, absl::FunctionRef<void(const Producers&)> inspect) {
+  absl::MutexLock lock(&writer_.mu);
+  inspect(writer_.rows().producers[group.value()]);
 }
 
-absl::Status StateMachine::CheckMemory() const {
-  // Well below what would make RocksDB hold up its writers.
-  if (!FlushDue() || !waits_for_space()) return absl::OkStatus();
-  return MakeError(
-      ErrorReason::kDiskFull,
-      absl::StrCat("the disk is full, and ", unflushed_bytes_.load(),
-                   " bytes are waiting in memory to be flushed; the limit is ",
-                   options_.memtable_bytes_max / 2));
+std::optional<StreamId> StateMachine::TakeProducerRejection() {
+  const uint32_t stream = rejecting_stream_.exchange(0);
+  if (stream == 0) return std::nullopt;
+  return StreamId(stream);
 }
 
-const Catalog& StateMachine::catalog() const { return catalog_; }
-const ShardLog& StateMachine::shard_log() const { return *shard_log_; }
-
-ShardState StateMachine::GetShardState(GroupId group, ShardKey shard) const {
-  return shards_.State(group, shard);
+absl::StatusOr<std::vector<ProducerRow>> StateMachine::ProducersOf(
+    GroupId group, ShardKey shard) const {
+  std::vector<ProducerRow> found;
+  RETURN_IF_ERROR(store().ForEachRow(
+      ShardProducersKey(group, shard), [&](auto, auto value) {
+        ASSIGN_OR_RETURN(found.emplace_back(), DecodeProducerRow(value));
+        return absl::OkStatus();
+      }));
+  return found;
 }
-
-uint64_t StateMachine::bytes_on_disk() const { return store_->bytes_on_disk(); }
 
 }  // namespace trireme

@@ -9,6 +9,7 @@
 #include "storage/base/errors.h"
 #include "storage/base/sequence_number.h"
 #include "storage/base/status_macros.h"
+#include "storage/consumer_groups/consumer_group_rows.h"
 #include "storage/state/hole_finder.h"
 #include "storage/state/transfer_chunk.h"
 
@@ -16,6 +17,19 @@ namespace trireme {
 namespace {
 
 constexpr Counter kNothingWanted = std::numeric_limits<Counter>::max();
+
+// A data group: its claims, its shards, their producers, its objects in the
+// tier, then the blocks from what the other side holds.
+struct ShardSourceParts {
+  const Store* store = nullptr;
+  const ShardLog* log = nullptr;  // For shards with blocks in several classes.
+  // Null unless it can tell a lost object from the wrong store.
+  const TierReader* tier = nullptr;
+  std::unique_ptr<Store::Snapshot> snapshot;
+  std::vector<PartitionView> partitions;  // Class by class, oldest first.
+  std::vector<ShardChange> shards;
+  Claims claims;
+};
 
 class ShardSource : public StateSource {
  public:
@@ -288,6 +302,16 @@ class ShardSource : public StateSource {
   std::string resume_;
 };
 
+// The meta group: all that it knows. Tables of items are read from the store.
+struct CatalogSourceParts {
+  const Store* store = nullptr;
+  std::unique_ptr<Store::Snapshot> snapshot;
+  std::vector<std::shared_ptr<const Stream>> streams;
+  uint32_t next_stream_id = 1;
+  AccountSettings account;
+  std::vector<ConsumerGroupRowChange> groups;
+};
+
 class CatalogSource : public StateSource {
  public:
   CatalogSource(GroupId group, const AppliedPosition& position,
@@ -347,19 +371,49 @@ class CatalogSource : public StateSource {
   std::string resume_;  // The key to go on from among them.
 };
 
-}  // namespace
-
-std::unique_ptr<StateSource> MakeShardSource(GroupId group,
-                                             const AppliedPosition& position,
-                                             ShardSourceParts parts,
-                                             const HeldShards& held) {
-  return std::make_unique<ShardSource>(group, position, std::move(parts), held);
+// What an interrupted catch-up of our own left beyond our position is not ours
+// to give: a receiver would take our counters for blocks that it never gets.
+void HideBlocksBeyond(LogIndex index, std::vector<ShardChange>* shards) {
+  std::erase_if(*shards, [](const ShardChange& shard) {
+    return !shard.record.opened && !shard.record.dropped;
+  });
+  for (ShardChange& shard : *shards) {
+    if (shard.record.imported) continue;
+    shard.record.next = std::min(shard.record.next, MakeCounter(index + 1, 0));
+  }
 }
 
-std::unique_ptr<StateSource> MakeCatalogSource(GroupId group,
-                                               const AppliedPosition& position,
-                                               CatalogSourceParts parts) {
-  return std::make_unique<CatalogSource>(group, position, std::move(parts));
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<StateSource>> OpenSnapshotSource(
+    const StoredState& state, const ShardLog& log, const StateFlusher& flusher,
+    StateWriter* writer, GroupId group, absl::string_view held) {
+  ASSIGN_OR_RETURN(const HeldShards held_shards, DecodeHeld(held));
+  // No writer meanwhile: position, tables and snapshot are of one moment.
+  absl::MutexLock lock(&writer->mu);
+  const AppliedPosition position = flusher.Applied(group);
+  if (group == kMetaGroup) {
+    CatalogSourceParts parts;
+    parts.streams = state.catalog.List("", state.catalog.stream_count());
+    parts.next_stream_id = writer->rows().next_stream_id;
+    parts.account = state.catalog.account();
+    parts.groups = RowsOf(state.leases.groups());
+    parts.store = state.store.get();
+    parts.snapshot = state.store->NewSnapshot();
+    return std::make_unique<CatalogSource>(group, position, std::move(parts));
+  }
+  ShardSourceParts parts;
+  parts.store = state.store.get();
+  parts.log = &log;
+  if (!state.options.tier.recorded_marker().empty())
+    parts.tier = &state.tier_reader;
+  parts.shards = state.shards.List(group);
+  parts.claims = writer->rows().claims[group.value()];
+  HideBlocksBeyond(position.index, &parts.shards);
+  parts.snapshot = state.store->NewSnapshot();
+  parts.partitions = state.partitions->PartitionsOf(group);
+  return std::make_unique<ShardSource>(group, position, std::move(parts),
+                                       held_shards);
 }
 
 }  // namespace trireme

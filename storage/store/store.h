@@ -228,6 +228,11 @@ class Store {
   absl::Status WriteBlocks();
   absl::StatusOr<std::optional<std::string>> Get(const Family& family,
                                                  absl::string_view key) const;
+  // Gives `take` the key and value of each row of the tables with this prefix.
+  absl::Status ForEachRow(
+      const Key& prefix,
+      absl::FunctionRef<absl::Status(absl::string_view, absl::string_view)>
+          take) const;
   // `snapshot`, if any, must outlive the iterator.
   std::unique_ptr<Iterator> NewIterator(
       FamilyRef family, absl::string_view upper_bound,

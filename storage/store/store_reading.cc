@@ -77,6 +77,16 @@ std::unique_ptr<Store::Iterator> Store::NewIterator(
                      /*fill_cache=*/true, completed);
 }
 
+absl::Status Store::ForEachRow(
+    const Key& prefix,
+    absl::FunctionRef<absl::Status(absl::string_view, absl::string_view)> take)
+    const {
+  const auto rows = NewIterator(tables_, prefix.PrefixEnd());
+  for (rows->Seek(prefix.view()); rows->Valid(); rows->Next())
+    RETURN_IF_ERROR(take(rows->key(), rows->value()));
+  return rows->status();
+}
+
 std::unique_ptr<Store::Iterator> Store::NewLogIterator(
     FamilyRef family, const LogPlace& log) const {
   const absl::Status completed =

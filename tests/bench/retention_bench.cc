@@ -158,10 +158,13 @@ class Year {
   void Upkeep() {
     CHECK(state_->Flush().ok());
     const Reclaimer::Disk disk = {UINT64_MAX, UINT64_MAX};
-    while (state_->Reclaim(now_ms_, disk, [this] { return now_ms_; }).value()) {
+    while (state_->expiry()
+               .Reclaim(now_ms_, disk, [this] { return now_ms_; })
+               .value()) {
     }
-    CHECK(state_->DropExpired(now_ms_).ok());
-    while (state_->HasRaised(now_ms_)) CHECK(state_->KeepRaised(now_ms_).ok());
+    CHECK(state_->expiry().DropExpired(now_ms_).ok());
+    while (state_->mover().HasRaised(now_ms_))
+      CHECK(state_->mover().KeepRaised(now_ms_).ok());
   }
 
   const std::string directory_;

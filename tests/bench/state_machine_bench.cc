@@ -210,7 +210,7 @@ class Bench {
  private:
   void FlushWhenDue(const std::atomic<bool>* stop) {
     while (!*stop) {
-      if (state_->FlushDue()) CHECK(state_->Flush().ok());
+      if (state_->flusher().FlushDue()) CHECK(state_->Flush().ok());
       std::this_thread::sleep_for(std::chrono::milliseconds(5));
     }
   }

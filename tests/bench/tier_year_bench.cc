@@ -173,10 +173,12 @@ class TieredYear : public Replicas, public Clock {
     }
     Must(state_->Flush());
     const Reclaimer::Disk disk = {UINT64_MAX, UINT64_MAX};
-    while (state_->Reclaim(NowMs(), disk, [this] { return NowMs(); }).value()) {
+    while (state_->expiry()
+               .Reclaim(NowMs(), disk, [this] { return NowMs(); })
+               .value()) {
     }
-    Must(state_->DropExpired(NowMs()));
-    for (const StreamPlace& place : state_->TakeShrunkStreams())
+    Must(state_->expiry().DropExpired(NowMs()));
+    for (const StreamPlace& place : state_->expiry().TakeShrunkStreams())
       Must(TierSweeper(state_.get(), groups, this, &store_).Sweep(place));
   }
 

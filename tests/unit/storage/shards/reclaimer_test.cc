@@ -56,12 +56,12 @@ class ReclaimerTest : public ::testing::Test {
     ASSERT_OK(state.Flush());
     for (int steps = 0;; ++steps) {
       ASSERT_LT(steps, 1000) << "the same work is done again and again";
-      const absl::StatusOr<bool> has_worked = state.Reclaim(
+      const absl::StatusOr<bool> has_worked = state.expiry().Reclaim(
           now_, disk, [this] { return confirmed_.value_or(now_); });
       ASSERT_OK(has_worked);
       if (!*has_worked) break;
     }
-    ASSERT_OK(state.DropExpired(confirmed_.value_or(now_)));
+    ASSERT_OK(state.expiry().DropExpired(confirmed_.value_or(now_)));
   }
   void Settle() { Settle(replica_); }
   std::vector<std::string> Stored(uint32_t stream) {
@@ -189,7 +189,7 @@ TEST_F(ReclaimerTest, TheOldVersionOfARowIsGoneAfterADay) {
   now_ += kSweepPeriodMs;
   Settle(replica_, {kLargeDisk.bytes, /*free=*/1 << 20});
   EXPECT_THAT(FilesWith("to-be-forgotten"), SizeIs(1));
-  EXPECT_NE(replica_.state().reclaim_obstacle(), "");
+  EXPECT_NE(replica_.state().expiry().reclaim_obstacle(), "");
   Settle();
   EXPECT_THAT(FilesWith("to-be-forgotten"), IsEmpty());
   replica_.Crash();
@@ -208,10 +208,10 @@ TEST_F(ReclaimerTest, TrimmedRecordsLeaveTheDiskOnceReadersKnowOfTheTrim) {
   command.mutable_trim_stream()->set_stream_id(1);
   command.mutable_trim_stream()->set_before_ms(now_);
   ASSERT_OK(replica_.Command(0, command, now_).status);
-  EXPECT_FALSE(replica_.state().AdoptTrims());
+  EXPECT_FALSE(replica_.state().expiry().AdoptTrims());
   Settle();
   EXPECT_THAT(Stored(1), SizeIs(2));
-  EXPECT_TRUE(replica_.state().AdoptTrims());
+  EXPECT_TRUE(replica_.state().expiry().AdoptTrims());
   Settle();
   EXPECT_THAT(Stored(1), ::testing::ElementsAre(At(3, 0, "stays")));
   EXPECT_LT(replica_.state().bytes_on_disk(), 32u << 10);
@@ -375,8 +375,8 @@ TEST_F(ReclaimerTest, ACorruptFileIsReportedAndWritesContinue) {
       .seekp(static_cast<std::streamoff>(offset))
       .put('T');
   Delete(1);
-  const auto step =
-      replica_.state().Reclaim(now_, kLargeDisk, [this] { return now_; });
+  const auto step = replica_.state().expiry().Reclaim(now_, kLargeDisk,
+                                                      [this] { return now_; });
   EXPECT_TRUE(absl::IsDataLoss(step.status())) << step.status();
   EXPECT_TRUE(absl::IsDataLoss(replica_.state().damage()));
   Put(2, "later");
@@ -437,8 +437,8 @@ TEST_F(ReclaimerTest, EveryUnexpiredRecordStaysAndDeadOnesDoNotAccumulate) {
     }
     now_ += 1 + static_cast<int64_t>(random() % (6 * kDayMs));
     Settle();
-    while (replica_.state().HasRaised(now_))
-      ASSERT_OK(replica_.state().KeepRaised(now_));
+    while (replica_.state().mover().HasRaised(now_))
+      ASSERT_OK(replica_.state().mover().KeepRaised(now_));
     if (random() % 20 == 0) replica_.Crash();
     Settle();
 

@@ -59,9 +59,9 @@ class RetentionTest : public ::testing::Test {
     }
   }
   void Upkeep() {
-    ASSERT_OK(replica_.state().DropExpired(now_));
-    while (replica_.state().HasRaised(now_))
-      ASSERT_OK(replica_.state().KeepRaised(now_));
+    ASSERT_OK(replica_.state().expiry().DropExpired(now_));
+    while (replica_.state().mover().HasRaised(now_))
+      ASSERT_OK(replica_.state().mover().KeepRaised(now_));
   }
   // Numbers of the records that are on disk and not older than `horizon_ms`.
   std::vector<int> Read(uint32_t stream, int64_t horizon_ms = 0,
@@ -120,9 +120,9 @@ TEST_F(RetentionTest, WhatWasThereWhenRetentionWasRaisedIsKept) {
   Raise(1, 168);
   const size_t families_before = replica_.state().partition_count();
   PutHours({1, 2}, 3 * 24);
-  EXPECT_TRUE(replica_.state().HasRaised(now_));
+  EXPECT_TRUE(replica_.state().mover().HasRaised(now_));
   Upkeep();
-  EXPECT_FALSE(replica_.state().HasRaised(now_));
+  EXPECT_FALSE(replica_.state().mover().HasRaised(now_));
   EXPECT_EQ(Read(1), Range(6, 102));
   // In one large read a block that is there twice shows.
   EXPECT_EQ(Read(1, 0, 1 << 20), Range(6, 102));
@@ -189,12 +189,12 @@ TEST_F(RetentionTest, PartitionsOfNobodyGoAtOnce) {
   Open(1, 8760);
   PutHours({1}, 5);
   ASSERT_OK(replica_.state().Flush());
-  EXPECT_FALSE(replica_.state().HasExpired(now_));
+  EXPECT_FALSE(replica_.state().expiry().HasExpired(now_));
   replica_.Command(1, DropShards(1, {0}), now_);
-  EXPECT_TRUE(replica_.state().HasExpired(now_));
+  EXPECT_TRUE(replica_.state().expiry().HasExpired(now_));
   Upkeep();
   EXPECT_EQ(replica_.state().partition_count(), 0u);
-  EXPECT_FALSE(replica_.state().HasExpired(now_));
+  EXPECT_FALSE(replica_.state().expiry().HasExpired(now_));
 }
 
 TEST_F(RetentionTest, AnEmptyReplicaGetsWhatLiesInSeveralClasses) {
@@ -227,7 +227,7 @@ TEST_F(RetentionTest, AnEmptyReplicaGetsWhatLiesInSeveralClasses) {
   // It keeps them as long as the shard's retention says: in one class.
   target.Crash();
   EXPECT_EQ(target.ReadAll(1, ShardOf(1, 0)), expected);
-  ASSERT_OK(target.state().DropExpired(now_ + 100 * kHour));
+  ASSERT_OK(target.state().expiry().DropExpired(now_ + 100 * kHour));
   EXPECT_EQ(target.ReadAll(1, ShardOf(1, 0)), expected);
   EXPECT_THAT(target.ReadAll(1, ShardOf(2, 0)), IsEmpty());
 }

@@ -199,9 +199,9 @@ TEST(ShardLogTest, DroppingExpiredPartitionsReturnsTheirSpace) {
   const uint64_t before = replica.DirectoryBytes();
   EXPECT_GT(before, 6u << 20);
   // Nothing is a day old yet.
-  ASSERT_OK(replica.state().DropExpired(kStart + 23 * kHour));
+  ASSERT_OK(replica.state().expiry().DropExpired(kStart + 23 * kHour));
   EXPECT_EQ(replica.ReadAll(1, ShardOf(1, 0)).size(), 6u);
-  ASSERT_OK(replica.state().DropExpired(kStart + (24 + 3) * kHour));
+  ASSERT_OK(replica.state().expiry().DropExpired(kStart + (24 + 3) * kHour));
   EXPECT_EQ(replica.ReadAll(1, ShardOf(1, 0)).size(), 3u);
   EXPECT_LT(replica.state().bytes_on_disk(), 4u << 20);
   EXPECT_LT(replica.DirectoryBytes(), before - (2u << 20));
@@ -211,7 +211,7 @@ TEST(ShardLogTest, DroppingExpiredPartitionsReturnsTheirSpace) {
   EXPECT_EQ(replica.state().GetShardState(GroupId(1), ShardOf(1, 0)).next,
             MakeCounter(7, 1));
   // Even the newest partition goes when all in it is old; writing goes on.
-  ASSERT_OK(replica.state().DropExpired(kStart + 100 * kHour));
+  ASSERT_OK(replica.state().expiry().DropExpired(kStart + 100 * kHour));
   EXPECT_THAT(replica.ReadAll(1, ShardOf(1, 0)), IsEmpty());
   replica.Apply(
       1, RecordsPayload(kStart + 101 * kHour, {{ShardOf(1, 0), {"new"}}}));
@@ -232,7 +232,7 @@ TEST(ShardLogTest, ADropThatWasNotFlushedIsFinishedAtTheStart) {
   }
   ASSERT_OK(replica.state().Flush());
   // The families are gone for good, the rows of them come back.
-  ASSERT_OK(replica.state().DropExpired(kStart + 26 * kHour));
+  ASSERT_OK(replica.state().expiry().DropExpired(kStart + 26 * kHour));
   replica.Crash();
   EXPECT_THAT(replica.ReadAll(1, ShardOf(1, 0)), ElementsAre(At(4, 0, "2")));
   EXPECT_EQ(*replica.state().shard_log().FindTime(GroupId(1), ShardOf(1, 0), 0),
@@ -247,9 +247,9 @@ TEST(ShardLogTest, ALongerRetentionKeepsPartitionsLonger) {
   open.mutable_open_shards()->set_retention_hours(48);
   replica.Command(1, open, kStart);
   replica.Apply(1, RecordsPayload(kStart, {{ShardOf(1, 0), {"a"}}}));
-  ASSERT_OK(replica.state().DropExpired(kStart + 47 * kHour));
+  ASSERT_OK(replica.state().expiry().DropExpired(kStart + 47 * kHour));
   EXPECT_THAT(replica.ReadAll(1, ShardOf(1, 0)), ElementsAre(At(2, 0, "a")));
-  ASSERT_OK(replica.state().DropExpired(kStart + 49 * kHour));
+  ASSERT_OK(replica.state().expiry().DropExpired(kStart + 49 * kHour));
   EXPECT_THAT(replica.ReadAll(1, ShardOf(1, 0)), IsEmpty());
 }
 
@@ -280,7 +280,8 @@ TEST(ShardLogTest, ReadersGoOnWhilePartitionsAreWrittenAndDropped) {
     if (i % 50 != 0) continue;
     ASSERT_OK(replica.state().Flush());
     // A day and a second behind the newest.
-    ASSERT_OK(replica.state().DropExpired(kStart + i * 20 - 1000 + 24 * kHour));
+    ASSERT_OK(replica.state().expiry().DropExpired(kStart + i * 20 - 1000 +
+                                                   24 * kHour));
   }
   stop = true;
   reader.join();

@@ -150,11 +150,11 @@ TEST_F(StreamSizesTest, BlocksThatAreCopiedMeanwhileAreNotCountedTwice) {
   Put(1, 1, 20, now_ms);
   Put(1, 2, 1, now_ms);
   StateMachine& state = replica_.state();
-  ASSERT_TRUE(state.DropExpired(now_ms).ok());
-  ASSERT_TRUE(state.HasRaised(now_ms));
+  ASSERT_TRUE(state.expiry().DropExpired(now_ms).ok());
+  ASSERT_TRUE(state.mover().HasRaised(now_ms));
   const auto sizes = state.stream_sizes().Measure(
       {{StreamId(1), {}}}, {GroupId(1)},
-      [&] { return state.KeepRaised(now_ms).ok(); });
+      [&] { return state.mover().KeepRaised(now_ms).ok(); });
   EXPECT_TRUE(absl::IsAborted(sizes.status())) << sizes.status();
   EXPECT_EQ(SizeOf(1), Stored(10) + Stored(20));
 }

@@ -140,10 +140,10 @@ TEST_F(CompressedStateTest, ALongerRetentionKeepsCompressedBlocks) {
   Command(OpenShards(2, {0}));
   for (Replica* replica : {&plain_, &compressed_})
     replica->Apply(1, RecordsPayload(now_, {{ShardOf(2, 0), {"later"}}}));
-  ASSERT_OK(compressed_.state().DropExpired(now_));
-  ASSERT_TRUE(compressed_.state().HasRaised(now_));
-  ASSERT_OK(compressed_.state().KeepRaised(now_));
-  ASSERT_FALSE(compressed_.state().HasRaised(now_));
+  ASSERT_OK(compressed_.state().expiry().DropExpired(now_));
+  ASSERT_TRUE(compressed_.state().mover().HasRaised(now_));
+  ASSERT_OK(compressed_.state().mover().KeepRaised(now_));
+  ASSERT_FALSE(compressed_.state().mover().HasRaised(now_));
   ExpectSameAsPlain(compressed_, 200);
 }
 

@@ -86,7 +86,7 @@ class FullDiskTest : public ::testing::Test {
   }
   void FreeDisk() { ASSERT_EQ(unlink(filler().c_str()), 0); }
   void AwaitWaiting() const {
-    while (!state_->waits_for_space()) std::this_thread::yield();
+    while (!state_->store().waits_for_space()) std::this_thread::yield();
   }
 
   const TemporaryDirectory mount_;
@@ -106,7 +106,7 @@ TEST_F(FullDiskTest, AFlushWaitsForSpaceWhileWritesAndReadsGoOn) {
   FreeDisk();
   flush.join();
   EXPECT_OK(flushed);
-  EXPECT_FALSE(state_->waits_for_space());
+  EXPECT_FALSE(state_->store().waits_for_space());
   EXPECT_EQ(state_->Durable(GroupId(1)).index, 2u);
   ASSERT_OK(state_->Flush());
   state_.reset();
@@ -164,7 +164,7 @@ TEST_F(FullDiskTest, ExpiryMakesTheSpaceAFlushWaitsFor) {
   FillDisk();
   std::thread flush([&] { EXPECT_OK(state_->Flush()); });
   AwaitWaiting();
-  ASSERT_OK(state_->DropExpired(kStart + 25 * kHour));
+  ASSERT_OK(state_->expiry().DropExpired(kStart + 25 * kHour));
   flush.join();
   EXPECT_EQ(CountRecords(), 2u);
 }
@@ -183,7 +183,7 @@ TEST_F(FullDiskTest, DeletingAStreamMakesTheSpaceAFlushWaitsFor) {
   Apply(CommandPayload(kStart + 2 * kHour, DropShards(7, {0})));
   const int64_t now_ms = kStart + 2 * kHour;
   const auto step =
-      state_->Reclaim(now_ms, {kDiskBytes, 0}, [&] { return now_ms; });
+      state_->expiry().Reclaim(now_ms, {kDiskBytes, 0}, [&] { return now_ms; });
   EXPECT_TRUE(step.value_or(false)) << step.status();
   if (!step.value_or(false)) state_->StopWaiting();
   flush.join();
@@ -215,7 +215,7 @@ TEST_F(FullDiskTest, PartitionsGoOnWhileNoneCanBeMade) {
     FillDisk();
     Apply(RecordsPayload(kStart + hour * kHour, {{ShardOf(7, 0), {"a"}}}));
   }
-  EXPECT_FALSE(state_->waits_for_space());
+  EXPECT_FALSE(state_->store().waits_for_space());
   EXPECT_EQ(CountRecords(), size_t{kHours});
   FreeDisk();
   ASSERT_OK(state_->Flush());
@@ -232,7 +232,7 @@ TEST_F(FullDiskTest, ExpiryIsPossibleHoweverManyPartitionsAreWanted) {
     Apply(RecordsPayload(kStart + hour * kHour, {{ShardOf(7, 0), {"a"}}}));
   }
   FillDisk();
-  ASSERT_OK(state_->DropExpired(kStart + 24 * kHour + 1));
+  ASSERT_OK(state_->expiry().DropExpired(kStart + 24 * kHour + 1));
   EXPECT_LT(state_->bytes_on_disk(), before);
 }
 
@@ -291,7 +291,7 @@ TEST(FewDescriptorsTest, AFlushWaitsForThem) {
   replica.Apply(1, RecordsPayload(kStart, {{ShardOf(7, 0), {"a"}}}));
   std::optional<NoDescriptors> none(std::in_place);
   std::thread flush([&] { EXPECT_OK(replica.state().Flush()); });
-  while (!replica.state().waits_for_space()) std::this_thread::yield();
+  while (!replica.state().store().waits_for_space()) std::this_thread::yield();
   none.reset();
   flush.join();
   EXPECT_EQ(replica.state().Durable(GroupId(1)).index, 2u);

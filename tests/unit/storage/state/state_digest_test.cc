@@ -100,9 +100,9 @@ class StateDigestTest : public ::testing::Test {
     }
   }
   void Upkeep(Replica& replica) const {
-    ASSERT_OK(replica.state().DropExpired(now_));
-    while (replica.state().HasRaised(now_))
-      ASSERT_OK(replica.state().KeepRaised(now_));
+    ASSERT_OK(replica.state().expiry().DropExpired(now_));
+    while (replica.state().mover().HasRaised(now_))
+      ASSERT_OK(replica.state().mover().KeepRaised(now_));
   }
   std::set<std::string> Difference(int64_t horizon_ms = 0) {
     return KindsThatDiffer(DigestOf(a_, 1, horizon_ms),

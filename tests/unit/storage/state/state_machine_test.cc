@@ -284,12 +284,12 @@ TEST(StateMachineTest, AFlushIsDueAtHalfTheMemory) {
   const std::string megabyte = NoiseBytes(1 << 20);
   for (int i = 0; i < 3; ++i) {
     replica.Apply(1, RecordsPayload(kStart, {{ShardOf(7, 0), {megabyte}}}));
-    EXPECT_FALSE(replica.state().FlushDue());
+    EXPECT_FALSE(replica.state().flusher().FlushDue());
   }
   replica.Apply(1, RecordsPayload(kStart, {{ShardOf(7, 0), {megabyte}}}));
-  EXPECT_TRUE(replica.state().FlushDue());
+  EXPECT_TRUE(replica.state().flusher().FlushDue());
   ASSERT_OK(replica.state().Flush());
-  EXPECT_FALSE(replica.state().FlushDue());
+  EXPECT_FALSE(replica.state().flusher().FlushDue());
   EXPECT_EQ(replica.state().Durable(GroupId(1)).index, 5u);
   EXPECT_GT(replica.state().bytes_on_disk(), 4u << 20);
 }

@@ -129,10 +129,12 @@ TEST(StateTransferTest, AnEmptyReplicaGetsAll) {
 TEST(StateTransferTest, ALogThatTheSourceHasForgottenIsRemoved) {
   Replica source(TinyPartitions());
   ApplyUpTo(&source, 100);
-  ASSERT_THAT(source.state().DroppedBefore(GroupId(1), kStart + 9000, 9),
-              IsEmpty());
-  ASSERT_THAT(source.state().DroppedBefore(GroupId(1), kStart + 9001, 9),
-              ElementsAre(ShardOf(1, 2)));
+  ASSERT_THAT(
+      source.state().shards().DroppedBefore(GroupId(1), kStart + 9000, 9),
+      IsEmpty());
+  ASSERT_THAT(
+      source.state().shards().DroppedBefore(GroupId(1), kStart + 9001, 9),
+      ElementsAre(ShardOf(1, 2)));
   source.Command(1, ForgetLog(1, 2), kStart + 10'000);
   // Before and after it was dropped.
   for (const LogIndex applied : {80, 95}) {
@@ -141,7 +143,7 @@ TEST(StateTransferTest, ALogThatTheSourceHasForgottenIsRemoved) {
     Pull(&source, &target, 1);
     target.Crash();
     ExpectSame(&source, &target);
-    EXPECT_THAT(target.state().DroppedBefore(GroupId(1), INT64_MAX, 9),
+    EXPECT_THAT(target.state().shards().DroppedBefore(GroupId(1), INT64_MAX, 9),
                 IsEmpty());
   }
 }

@@ -257,8 +257,9 @@ TEST_F(TieredStateTest, RowsSurviveARestartAndExpireWithTheirRecords) {
   replica_.Crash();
   const auto objects_at = [this](int64_t after_ms) {
     constexpr int64_t kDayMs = 86'400'000;
-    EXPECT_EQ(replica_.state().DropExpired(kStartMs + kDayMs + after_ms),
-              absl::OkStatus());
+    EXPECT_EQ(
+        replica_.state().expiry().DropExpired(kStartMs + kDayMs + after_ms),
+        absl::OkStatus());
     return replica_.state().tier().index().List({kGroup, log_.stream})->size();
   };
   EXPECT_EQ(objects_at(0), 2U);

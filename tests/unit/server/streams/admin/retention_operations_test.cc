@@ -253,7 +253,7 @@ TEST_F(SkippedRecordsTest, OnlyAReaderThatMissesARecordIsTold) {
 
 TEST_F(SkippedRecordsTest, AReaderIsToldOnceAfterAllHasExpired) {
   node_.Advance(absl::Hours(30));
-  ASSERT_OK(node_.replica.state().DropExpired(
+  ASSERT_OK(node_.replica.state().expiry().DropExpired(
       absl::ToUnixMillis(node_.clock.WallNow())));
   EXPECT_FALSE(SkipsAfter(3));
   const auto first = node_.Get(*node_.Iterator(

@@ -255,7 +255,7 @@ TEST_F(LaggingReplicaTest, AnUnexpiredRecordThatTheStoreLacksIsALoudError) {
   CatchUp(kMetaGroup);
   CatchUp(first_);
   // Its partition goes, as if a wrong clock had decided that.
-  ASSERT_OK(follower_.replica.state().DropExpired(
+  ASSERT_OK(follower_.replica.state().expiry().DropExpired(
       absl::ToUnixMillis(follower_.clock.WallNow() + absl::Hours(48))));
   const auto read =
       reader_.ReadLog(*stream(), stream()->shards[0], 0, {100, 1 << 20});

@@ -1,18 +1,14 @@
-// StateMachine's side of restoring a stream: records out of a backup, with the
-// counters and times that they had.
-#include <deque>
-#include <optional>
+#include "storage/state/restored_shard.h"
+
+#include <algorithm>
 #include <utility>
-#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
-#include "storage/consumer_groups/consumer_group_commands.h"
 #include "storage/consumer_groups/consumer_group_rows.h"
 #include "storage/shards/retention.h"
 #include "storage/shards/shard_commands.h"
-#include "storage/state/state_machine.h"
 #include "trireme/internal/command.pb.h"
 
 namespace trireme {
@@ -52,10 +48,11 @@ absl::Status CheckBlocks(const v1::RestoreShardCommand& command, LogIndex index,
   return absl::OkStatus();
 }
 
-template <typename Rows>
-absl::Status DecodeGroups(const Rows& rows, LogIndex index,
-                          ConsumerGroups* groups) {
-  for (const v1::RestoredRow& row : rows) {
+}  // namespace
+
+absl::Status DecodeRestoredGroups(const v1::RestoreStreamCommand& command,
+                                  LogIndex index, ConsumerGroups* groups) {
+  for (const v1::RestoredRow& row : command.consumer_groups()) {
     const absl::Status added =
         AddConsumerGroupRow(row.key(), row.row(), groups);
     if (!added.ok())
@@ -67,42 +64,21 @@ absl::Status DecodeGroups(const Rows& rows, LogIndex index,
   return absl::OkStatus();
 }
 
-}  // namespace
-
-ApplyResult StateMachine::RestoreStream(LogIndex index,
-                                        const v1::Command& command,
-                                        int64_t stamp_ms) {
-  ApplyResult result;
-  ConsumerGroups groups;
-  result.status =
-      DecodeGroups(command.restore_stream().consumer_groups(), index, &groups);
-  if (!result.status.ok()) return result;
-  result = ApplyToCatalog(index, command, stamp_ms);
-  if (result.status.ok()) {
-    PutConsumerGroups(
-        RestoreConsumerGroups(groups, put_streams_.back()->id, index));
-  }
-  return result;
-}
-
-absl::StatusOr<ApplyResult> StateMachine::RestoreShard(
-    const CommittedEntry& entry, const v1::RestoreShardCommand& command,
-    int64_t stamp_ms) {
-  ApplyResult result;
+absl::Status DecideRestoredShard(const ShardTable& shards,
+                                 const CommittedEntry& entry,
+                                 const v1::RestoreShardCommand& command,
+                                 int64_t stamp_ms, RestoredShard* restored) {
   const ShardKey shard{StreamId(command.stream_id()),
                        ShardIndex(command.shard())};
-  ShardRecord record = shards_.Find(entry.group, shard).value_or(ShardRecord());
-  if (record.dropped) {
-    result.status = ShardNotOpen(shard);
-  } else if (record.opened && !record.restored) {
-    result.status = MakeError(
+  ShardRecord record = shards.Find(entry.group, shard).value_or(ShardRecord());
+  if (record.dropped) return ShardNotOpen(shard);
+  if (record.opened && !record.restored) {
+    return MakeError(
         ErrorReason::kResourceInUse,
         absl::StrCat("shard ", shard.shard.value(), " of stream ",
                      shard.stream.value(), " was not opened from a backup"));
-  } else {
-    result.status = CheckBlocks(command, entry.index, stamp_ms);
   }
-  if (!result.status.ok()) return result;
+  RETURN_IF_ERROR(CheckBlocks(command, entry.index, stamp_ms));
   if (!record.opened) {
     record.opened = true;
     record.restored = true;
@@ -114,10 +90,7 @@ absl::StatusOr<ApplyResult> StateMachine::RestoreShard(
   }
   if (record.imported && command.has_end_counter())
     record.end = command.end_counter();
-  const RetentionClass retention = ClassOfRetention(record.retention);
-  record.GoOnIn(retention);
-  std::deque<std::string> values;  // That the blocks are views of.
-  std::vector<BlockView> blocks;
+  record.GoOnIn(ClassOfRetention(record.retention));
   for (const v1::RestoredBlock& block : command.blocks()) {
     // It came before, by this command or by a catch-up.
     if (block.first_counter() < record.next) continue;
@@ -126,21 +99,16 @@ absl::StatusOr<ApplyResult> StateMachine::RestoreShard(
     BlockLink link = BlockLink::In(block);
     if (!link.is_known() || link.follows > id.first)
       link = BlockLink::To(record.next);
-    blocks.push_back(EncodeBlock(
+    restored->blocks.push_back(EncodeBlock(
         {id, block.record_count(), block.arrival_ms(), block.batch(), {}, link},
-        &values.emplace_back()));
-    record.next = blocks.back().last() + 1;
+        &restored->values.emplace_back()));
+    record.next = restored->blocks.back().last() + 1;
     record.last_arrival_ms = block.arrival_ms();
   }
   if (command.lost_until() > record.next)
     record.next = record.lost_until = command.lost_until();
-  // First, for PutBlocks to know that it is restored.
-  PutShard(entry.group, {shard, std::move(record)});
-  std::vector<const BlockView*> all;
-  all.reserve(blocks.size());
-  for (const BlockView& block : blocks) all.push_back(&block);
-  RETURN_IF_ERROR(PutBlocks(entry.group, retention, all));
-  return result;
+  restored->change = {shard, std::move(record)};
+  return absl::OkStatus();
 }
 
 }  // namespace trireme
