@@ -203,6 +203,7 @@ absl::Status LoadState(RecoveredState* recovered) {
 absl::StatusOr<RecoveredState> OpenState(const std::string& directory,
                                          const StateMachineOptions& options) {
   CHECK(options.group_count >= 2, "a cluster has at least one data group");
+  CHECK(options.group_count <= kGroupCountMax, "too many replication groups");
   StoreOptions store_options;
   // RocksDB's own limit stands above ours: it acts only when whoever should
   // call Flush() does not.

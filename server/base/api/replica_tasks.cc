@@ -19,8 +19,10 @@ Task<ProposalOutcome> Propose(Replicas* replicas, Proposal proposal) {
 Task<ProposalOutcome> ProposeCommand(Replicas* replicas, GroupId group,
                                      v1::Command command,
                                      RequestContext context) {
-  Proposal proposal = ProposalOfCommand(group, command.SerializeAsString(),
-                                        context.TimeLeft(), nullptr);
+  // The command is freed here, instead of on a thread of the replication layer.
+  Proposal proposal = ProposalOfCommand(
+      group, v1::Command(std::move(command)).SerializeAsString(),
+      context.TimeLeft(), nullptr);
   co_return co_await Propose(replicas, std::move(proposal));
 }
 

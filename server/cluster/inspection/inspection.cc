@@ -168,6 +168,9 @@ void Inspection::AddReaderProblems(const Caller& caller,
 
 Task<absl::StatusOr<v1::GetChannelLagResponse>> Inspection::GetChannelLag(
     FoundChannel channel, RequestContext context) const {
+  // The waits for a thread and for memory do not count against it.
+  const absl::Duration budget =
+      std::min(context.TimeLeft(), kObjectStoreBudget);
   v1::GetChannelLagResponse response;
   if (channel.outlet.status() == OutletStatus::kCreating ||
       channel.stream_name.empty())
@@ -225,7 +228,7 @@ Inspection::ReadRejectedRecords(v1::ReadRejectedRecordsRequest request,
   std::string failure;
   DeliveryTools tools;
   tools.places = parts_.places;
-  tools.stops = Deadline(std::min(context.TimeLeft(), kObjectStoreBudget));
+  tools.stops = Deadline(budget);
   tools.report = [&failure](absl::string_view why) {
     failure = std::string(why);
   };

@@ -16,7 +16,6 @@ SubscribeCall::SubscribeCall(BegunCall begun,
     : context_(context),
       request_(std::move(request)),
       access_(std::move(begun.access)) {
-  // It has no caller, because the search for the position may outlive the call.
   const RequestContext search(begun.broker->clock(), TimeLeft(*context));
   absl::StatusOr<std::shared_ptr<Subscription>> subscription =
       begun.broker->subscriptions().Subscribe(FromMessage(request_), this,

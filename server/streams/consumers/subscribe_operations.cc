@@ -32,7 +32,9 @@ absl::StatusOr<std::shared_ptr<Subscription>> SubscribeOperations::Subscribe(
     RequestContext context) {
   absl::StatusOr<std::shared_ptr<Subscription>> subscription =
       parts_.subscriptions->Add(sink);
-  if (subscription.ok()) Start(Begin(request, *subscription, context));
+  // It has no caller, because the search for the position may outlive the call.
+  const RequestContext search(parts_.clock, context.TimeLeft());
+  if (subscription.ok()) Start(Begin(request, *subscription, search));
   return subscription;
 }
 
