@@ -3,7 +3,7 @@
 // into its report, and needs the consent of both peers in theirs. No node
 // consents while it has a request of its own, and no request is used twice.
 //
-// Owned by a Node, for its upkeep thread. Nothing needs to survive a crash.
+// Owned by the StoreRepair. Nothing needs to survive a crash.
 #ifndef TRIREME_REPLICATION_REPAIR_TURN_H_
 #define TRIREME_REPLICATION_REPAIR_TURN_H_
 

@@ -1,6 +1,6 @@
 // NodeDisk measures what a node takes of its disk, and what it may still take.
 //
-// Owned by a Node; thread-safe.
+// Thread-safe. The Node owns everything that it points to.
 #ifndef TRIREME_SERVER_DAEMON_NODE_DISK_H_
 #define TRIREME_SERVER_DAEMON_NODE_DISK_H_
 

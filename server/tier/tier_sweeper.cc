@@ -121,7 +121,7 @@ absl::Status TierSweeper::RemoveUnwanted(std::vector<std::string> names,
 }
 
 absl::StatusOr<int64_t> TierSweeper::ConfirmHorizon(StreamId id) const {
-  // As in Node::ConfirmedRemovalTime.
+  // As in RemovalClock::Confirm.
   const ExpiryTime before = clock_->ExpiryNow();
   RETURN_IF_ERROR(groups_.CatchUp(kMetaGroup));
   const auto stream = state_->catalog().Find(id);

@@ -5,7 +5,7 @@
 // files of the tables
 // (docs/internals/storage-format.md#reclaiming-space).
 //
-// Owned by the StateMachine, and used by one thread. It keeps nothing that it
+// Owned by the RecordExpiry, and used by one thread. It keeps nothing that it
 // cannot read from the files again.
 #ifndef TRIREME_STORAGE_SHARDS_RECLAIMER_H_
 #define TRIREME_STORAGE_SHARDS_RECLAIMER_H_

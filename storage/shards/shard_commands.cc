@@ -26,7 +26,7 @@ ShardDecision Open(const ShardTable& shards, GroupId group, LogIndex index,
     const ShardKey key{StreamId(command.stream_id()),
                        ShardIndex(shard.shard())};
     // Blocks that an interrupted catch-up brought ahead stay its own.
-    ShardRecord record = shards.Find(group, key).value_or(ShardRecord());
+    ShardRecord record = shards.FindOrNew(group, key);
     if (record.opened || record.dropped) continue;
     record.opened = true;
     record.created_s = shard.created_s();
@@ -42,7 +42,7 @@ ShardDecision Drop(const ShardTable& shards, GroupId group, int64_t stamp_ms,
   ShardDecision decision;
   for (const uint32_t shard : command.shards()) {
     const ShardKey key{StreamId(command.stream_id()), ShardIndex(shard)};
-    ShardRecord record = shards.Find(group, key).value_or(ShardRecord());
+    ShardRecord record = shards.FindOrNew(group, key);
     if (record.dropped) continue;
     record.dropped = true;
     record.dropped_ms = stamp_ms;

@@ -94,6 +94,9 @@ absl::StatusOr<ShardRecord> DecodeShardRecord(absl::string_view row);
 class ShardTable {
  public:
   std::optional<ShardRecord> Find(GroupId group, ShardKey shard) const;
+  ShardRecord FindOrNew(GroupId group, ShardKey shard) const {
+    return Find(group, shard).value_or(ShardRecord());
+  }
   ShardState State(GroupId group, ShardKey shard) const;
   // All of a group, by shard.
   std::vector<ShardChange> List(GroupId group) const;

@@ -70,7 +70,7 @@ absl::Status DecideRestoredShard(const ShardTable& shards,
                                  int64_t stamp_ms, RestoredShard* restored) {
   const ShardKey shard{StreamId(command.stream_id()),
                        ShardIndex(command.shard())};
-  ShardRecord record = shards.Find(entry.group, shard).value_or(ShardRecord());
+  ShardRecord record = shards.FindOrNew(entry.group, shard);
   if (record.dropped) return ShardNotOpen(shard);
   if (record.opened && !record.restored) {
     return MakeError(

@@ -71,8 +71,7 @@ absl::Status SnapshotInstaller::InstallTiered(
     const ShardKey log = block.id.shard;
     const Counter local_from = install.RecordOf(log).local_from;
     if (local_from == 0) continue;
-    ShardRecord record =
-        state_->shards.Find(group, log).value_or(ShardRecord());
+    ShardRecord record = state_->shards.FindOrNew(group, log);
     if (record.local_from >= local_from) continue;
     record.local_from = local_from;
     changes[log] = std::move(record);
@@ -93,10 +92,7 @@ absl::Status SnapshotInstaller::InstallBlocks(
   std::array<std::vector<BlockView>, kRetentionClasses.size()> wanted;
   for (const BlockView& block : blocks) {
     auto [at, is_new] = shards.try_emplace(block.id.shard);
-    if (is_new) {
-      at->second =
-          state_->shards.Find(group, block.id.shard).value_or(ShardRecord());
-    }
+    if (is_new) at->second = state_->shards.FindOrNew(group, block.id.shard);
     ShardRecord& record = at->second;
     if (block.id.first < record.next || record.dropped) continue;
     const ShardRecord source = install.RecordOf(block.id.shard);
@@ -123,8 +119,7 @@ absl::Status SnapshotInstaller::PutBlocks(GroupId group,
   const GroupInstall* const install =
       found == installs_.end() ? nullptr : &found->second;
   return writer_->PutBlocks(group, retention, blocks, [&](ShardKey shard) {
-    const ShardRecord record =
-        state_->shards.Find(group, shard).value_or(ShardRecord());
+    const ShardRecord record = state_->shards.FindOrNew(group, shard);
     return record.opened || install == nullptr
                ? record.imported
                : install->RecordOf(shard).imported;
@@ -230,8 +225,7 @@ absl::Status SnapshotInstaller::RestoreTierObject(const TierObject& object,
   RETURN_IF_ERROR(state_->tier_index.Add(object, &writer_->batch()));
   for (const TierRange& range : object.ranges) {
     const ShardKey log = object.PlaceOf(range).log;
-    ShardRecord record =
-        state_->shards.Find(group, log).value_or(ShardRecord());
+    ShardRecord record = state_->shards.FindOrNew(group, log);
     record.tiered_until = record.local_from = range.until();
     if (record.next == 0) record.GoOnIn(ClassOfRetention(retention));
     // The log's local blocks may have been installed already.

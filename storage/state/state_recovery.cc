@@ -166,6 +166,7 @@ absl::Status OpenPartitions(const std::vector<AppliedPosition>& positions,
       PartitionTable::Open(state->store.get(),
                            {RetentionClass::kDay, state->options.partition_ms,
                             state->options.partition_bytes_max}));
+  CHECK(state->catalog.group_count() <= positions.size(), "no such group here");
   for (uint32_t number = 0; number < state->catalog.group_count(); ++number) {
     const GroupId group(number);
     LogIndex last_index = positions[number].index;

@@ -303,38 +303,35 @@ class ShardSource : public StateSource {
 };
 
 // The meta group: all that it knows. Tables of items are read from the store.
-struct CatalogSourceParts {
-  const Store* store = nullptr;
-  std::unique_ptr<Store::Snapshot> snapshot;
-  std::vector<std::shared_ptr<const Stream>> streams;
-  uint32_t next_stream_id = 1;
-  AccountSettings account;
-  std::vector<ConsumerGroupRowChange> groups;
-};
-
 class CatalogSource : public StateSource {
  public:
-  CatalogSource(GroupId group, const AppliedPosition& position,
-                CatalogSourceParts parts)
-      : group_(group), position_(position), parts_(std::move(parts)) {}
+  // The caller holds the writer's lock.
+  CatalogSource(const StoredState& state, uint32_t next_stream_id,
+                const AppliedPosition& position)
+      : position_(position),
+        store_(state.store.get()),
+        streams_(state.catalog.List("", state.catalog.stream_count())),
+        next_stream_id_(next_stream_id),
+        account_(state.catalog.account()),
+        groups_(RowsOf(state.leases.groups())) {}
 
   AppliedPosition position() const override { return position_; }
 
   absl::StatusOr<std::string> Next() override {
     if (ended_) return std::string();
-    TransferChunk chunk(group_);
+    TransferChunk chunk(kMetaGroup);
     if (!begun_) {
       chunk.Begin(position_);
-      chunk.AddNextStreamId(parts_.next_stream_id);
-      chunk.AddAccount(parts_.account);
+      chunk.AddNextStreamId(next_stream_id_);
+      chunk.AddAccount(account_);
     }
     begun_ = true;
-    for (; stream_ < parts_.streams.size() && !chunk.full(); ++stream_)
-      chunk.AddStream(*parts_.streams[stream_]);
-    for (; group_row_ < parts_.groups.size() && !chunk.full(); ++group_row_)
-      chunk.AddConsumerGroup(parts_.groups[group_row_]);
+    for (; stream_ < streams_.size() && !chunk.full(); ++stream_)
+      chunk.AddStream(*streams_[stream_]);
+    for (; group_row_ < groups_.size() && !chunk.full(); ++group_row_)
+      chunk.AddConsumerGroup(groups_[group_row_]);
     if (!tables_ended_ && !chunk.full()) {
-      RETURN_IF_ERROR(parts_.store->NoteRead(AddTables(&chunk)));
+      RETURN_IF_ERROR(store_->NoteRead(AddTables(&chunk)));
     }
     if (!chunk.full()) {
       chunk.End();
@@ -346,9 +343,8 @@ class CatalogSource : public StateSource {
  private:
   // Adds rows of tables and items until the chunk is full or there are no more.
   absl::Status AddTables(TransferChunk* chunk) {
-    const auto rows = parts_.store->NewIterator(parts_.store->tables(),
-                                                Key(KeyKind::kItem).PrefixEnd(),
-                                                parts_.snapshot.get());
+    const auto rows = store_->NewIterator(
+        store_->tables(), Key(KeyKind::kItem).PrefixEnd(), snapshot_.get());
     const Key first(KeyKind::kItemTable);
     rows->Seek(resume_.empty() ? first.view() : absl::string_view(resume_));
     for (; rows->Valid() && !chunk->full(); rows->Next()) {
@@ -360,9 +356,13 @@ class CatalogSource : public StateSource {
     return absl::OkStatus();
   }
 
-  const GroupId group_;
   const AppliedPosition position_;
-  const CatalogSourceParts parts_;
+  const Store* const store_;
+  const std::vector<std::shared_ptr<const Stream>> streams_;
+  const uint32_t next_stream_id_;
+  const AccountSettings account_;
+  const std::vector<ConsumerGroupRowChange> groups_;
+  const std::unique_ptr<Store::Snapshot> snapshot_ = store_->NewSnapshot();
   bool begun_ = false;
   bool ended_ = false;
   size_t stream_ = 0;
@@ -393,14 +393,8 @@ absl::StatusOr<std::unique_ptr<StateSource>> OpenSnapshotSource(
   absl::MutexLock lock(&writer->mu);
   const AppliedPosition position = flusher.Applied(group);
   if (group == kMetaGroup) {
-    CatalogSourceParts parts;
-    parts.streams = state.catalog.List("", state.catalog.stream_count());
-    parts.next_stream_id = writer->rows().next_stream_id;
-    parts.account = state.catalog.account();
-    parts.groups = RowsOf(state.leases.groups());
-    parts.store = state.store.get();
-    parts.snapshot = state.store->NewSnapshot();
-    return std::make_unique<CatalogSource>(group, position, std::move(parts));
+    return std::make_unique<CatalogSource>(state, writer->rows().next_stream_id,
+                                           position);
   }
   ShardSourceParts parts;
   parts.store = state.store.get();

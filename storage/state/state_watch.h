@@ -3,8 +3,8 @@
 // can be read as they were right after the same entry, though nobody knows
 // beforehand which one they will have in common.
 //
-// Made and fed by the StateMachine, whose writer's lock keeps the snapshots
-// between two entries. Thread-safe. Nothing survives a crash.
+// Made and fed by the StateWriter, whose lock keeps the snapshots between two
+// entries. Thread-safe. Nothing survives a crash.
 #ifndef TRIREME_STORAGE_STATE_STATE_WATCH_H_
 #define TRIREME_STORAGE_STATE_STATE_WATCH_H_
 

@@ -1,6 +1,6 @@
 // StoredState is a node's store, and the copies of its rows that readers find
-// in memory. OpenState fills it, and then only the StateWriter changes the
-// rows.
+// in memory. OpenState fills it. After that, rows change only under the lock of
+// the StateWriter.
 //
 // Owned by the StateMachine. Each part is thread-safe.
 #ifndef TRIREME_STORAGE_STATE_STORED_STATE_H_

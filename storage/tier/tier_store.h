@@ -45,7 +45,7 @@ struct TierOptions {
       open = nullptr;
   std::string cluster_id = {};
   // The marker that the cluster has recorded, or an empty string. Thread-safe.
-  // The StateMachine sets it.
+  // OpenState sets it.
   std::function<std::string()> recorded_marker = [] { return std::string(); };
   // Older records move to the tier.
   absl::Duration local_retention = absl::Hours(24);
