@@ -33,7 +33,8 @@
 
 // clang then rejects a function that returns a task without being a coroutine,
 // and warns of a task that outlives a temporary argument.
-#if __has_cpp_attribute(clang::coro_lifetimebound)
+#if __has_cpp_attribute(clang::coro_lifetimebound) && \
+    !defined(TRIREME_PLAIN_TASKS)
 #define TRIREME_TASK_CHECKS clang::coro_return_type, clang::coro_lifetimebound
 #else
 #define TRIREME_TASK_CHECKS
