@@ -26,6 +26,8 @@ target_link_libraries(trireme_node_sim
   PUBLIC trireme_cluster_sim trireme_server
   PRIVATE trireme_warnings Boost::context nlohmann_json::nlohmann_json
           ${TRIREME_ROCKSDB} spdlog::spdlog)
+# Its plain lambdas return tasks (server/base/api/task.h).
+target_compile_definitions(trireme_node_sim PUBLIC TRIREME_PLAIN_TASKS)
 
 # node_swarm --seeds 20000 [--seed S] [--days D] [--trace]
 add_executable(node_swarm node_swarm_main.cc)

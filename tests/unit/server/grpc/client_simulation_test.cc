@@ -289,6 +289,8 @@ class UnorderedSimulationTest : public ClientSimulationTest {};
 TEST_P(UnorderedSimulationTest, TheFaultsReorderRecordsButLoseNone) {
   client::ProducerOptions options = AnyProducerOptions();
   options.ordered = false;
+  // A request can only be overtaken while others are in flight.
+  options.request_records_max = 3;
   Produce(options, [this] { ChangeShards(); });
   KeyLogs stored = StoredLogs();
   EXPECT_NE(stored, SubmittedLogs());
