@@ -86,6 +86,8 @@ class Frame {
   }
 
  private:
+  // The first coroutine of a chain destroys itself. Any other one resumes its
+  // parent if it has waited, and otherwise returns to RunFor.
   struct Ending : std::suspend_always {
     void await_suspend(std::coroutine_handle<> handle) const noexcept {
       if (frame->parent_ == nullptr) return handle.destroy();

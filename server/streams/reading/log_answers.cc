@@ -64,7 +64,6 @@ class LogAnswers::Call : public TailWaiter,
           parts_.replicas, group_, RequestContext(parts_.clock, kFreshTimeout));
       if (!fresh.ok()) co_return Unavailable(fresh);
     }
-    std::optional<Following> following;
     while (!ended_) {
       WorkPool* const pool = MayWaitForTier() ? parts_.tier_pool : parts_.pool;
       const bool has_entered = co_await pool->TryEnter();
@@ -78,7 +77,7 @@ class LogAnswers::Call : public TailWaiter,
         co_return answer;
       }
       // Commits are heard of at once while somebody waits for them.
-      if (!following.has_value()) following.emplace(parts_.replicas, group_);
+      if (!following_.has_value()) following_.emplace(parts_.replicas, group_);
       // The records up to the log's end may have expired, and waking up for
       // them would never end.
       const Counter from =
@@ -317,8 +316,13 @@ class LogAnswers::Call : public TailWaiter,
   const GroupId group_;
   std::atomic<bool> ended_ = false;
   Resume<Reply> asker_;  // For whoever sets `ended_`.
+  // The timer keeps the call after its answer, so this lasts into the next
+  // poll.
+  std::optional<Following> following_;
   std::atomic<bool> waits_ = false;
-  Resume<> wake_;  // For whoever clears `waits_`.
+  // For whoever clears `waits_`. Its coroutine owns this call, so each wait
+  // must end in WakeOnce.
+  Resume<> wake_;
 };
 
 Task<absl::StatusOr<v1::NodeReply>> LogAnswers::Serve(v1::NodeCall message) {

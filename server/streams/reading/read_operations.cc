@@ -128,6 +128,7 @@ Task<absl::StatusOr<ShardPosition>> ReadOperations::FindPositionIn(
   // A position that does not depend on what is there needs no barrier, so
   // that subscriptions are made and renewed while a group has no leader.
   ShardState state = parts_.reader->StateOf(*stream, *shard);
+  absl::Duration wait_max = absl::InfiniteDuration();
   const bool is_by_time = start.type == ShardIteratorType::kAtTimestamp;
   if (!is_by_time && start.type != ShardIteratorType::kLatest && state.exists) {
     if (!MayBeFromOtherRestore(*shard, state, position.next))
@@ -136,13 +137,14 @@ Task<absl::StatusOr<ShardPosition>> ReadOperations::FindPositionIn(
     const absl::Duration staleness = parts_.reader->StalenessOf(shard->group);
     if (staleness > kStalenessMax && staleness != absl::InfiniteDuration())
       co_return NotHereYet(*stream, *shard);
-    context = context.Within(kStalenessMax);
+    wait_max = kStalenessMax;
   }
   // Any extent may have the first record at a time; what is newest is in one.
   const Counter from = is_by_time ? 0 : std::numeric_limits<Counter>::max();
   for (bool is_fresh = false; !is_fresh;) {
     const uint64_t placement = parts_.reader->placement_version();
-    CO_RETURN_IF_ERROR(co_await AwaitFresh(position, from, context));
+    CO_RETURN_IF_ERROR(
+        co_await AwaitFresh(position, from, context.Within(wait_max)));
     CO_RETURN_IF_ERROR(co_await EnterPool(position, from));
     state = parts_.reader->StateOf(*position.stream, *position.shard);
     is_fresh = placement == parts_.reader->placement_version();
@@ -278,7 +280,7 @@ Task<absl::StatusOr<ReadOperations::AdmittedRead>> ReadOperations::Read(
     // Either this replica lags, or the log was dropped and the catalog here
     // lags.
     if (std::exchange(has_refreshed, true)) break;
-    found.ticket = Ticket();
+    found.ticket = Ticket();  // Other reads may need it during the barrier.
     CO_ASSIGN_OR_RETURN(StreamPtr fresh, co_await parts_.router->FindFresh(
                                              position.stream->id, context));
     CO_RETURN_IF_ERROR(

@@ -93,6 +93,7 @@ Task<absl::StatusOr<PutRecordsResponse>> PutOperations::Put(
       put.FailRequest(key.status());
       break;
     }
+    // Later puts proceed at the next wait, so that must be for the proposals.
     if (sequence != nullptr)
       co_await sequence->AwaitTurn(options.turn, RoutingOf(*stream));
     CO_ASSIGN_OR_RETURN(std::vector<GroupPut> groups, Route(put, *stream));
