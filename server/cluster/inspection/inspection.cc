@@ -168,9 +168,6 @@ void Inspection::AddReaderProblems(const Caller& caller,
 
 Task<absl::StatusOr<v1::GetChannelLagResponse>> Inspection::GetChannelLag(
     FoundChannel channel, RequestContext context) const {
-  // The waits for a thread and for memory do not count against it.
-  const absl::Duration budget =
-      std::min(context.TimeLeft(), kObjectStoreBudget);
   v1::GetChannelLagResponse response;
   if (channel.outlet.status() == OutletStatus::kCreating ||
       channel.stream_name.empty())
@@ -222,6 +219,9 @@ Task<absl::StatusOr<v1::SampleHotKeysResponse>> Inspection::SampleHotKeys(
 Task<absl::StatusOr<v1::ReadRejectedRecordsResponse>>
 Inspection::ReadRejectedRecords(v1::ReadRejectedRecordsRequest request,
                                 Channel channel, RequestContext context) const {
+  // The waits for a thread and for memory do not count against it.
+  const absl::Duration budget =
+      std::min(context.TimeLeft(), kObjectStoreBudget);
   CO_RETURN_IF_ERROR(co_await EnterPool());
   MemoryBudget::Share share(parts_.memory, SearchMemory());
   CO_RETURN_IF_ERROR(AwaitMemory(&share));
