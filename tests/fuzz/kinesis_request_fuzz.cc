@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "proto/common/check.h"
@@ -154,6 +155,7 @@ class Service {
     for (const KinesisOperation& operation : AllKinesisOperations()) {
       names_.push_back(operation.name);
     }
+    absl::c_sort(names_);  // Inputs choose an operation by its index.
   }
 
   void Call(absl::string_view operation, MessageFormat format,

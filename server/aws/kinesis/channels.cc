@@ -332,58 +332,46 @@ Shape LogsShape() {
 
 }  // namespace
 
-KinesisOperation CreateChannelOperation() {
+std::vector<KinesisOperation> KinesisChannelOperations() {
   return {
-      "CreateChannel",
-      Structure(
-          {{"ChannelName", ResourceNameShape().Required()},
-           {"ServiceExecutionRoleARN", String()
-                                           .Matching(kRolePattern)
-                                           .Length(1, kRoleCharactersMax)
-                                           .Required()},
-           {"StreamConfigurationList",
-            List(Structure({{"StreamARN", ArnShape().Required()},
-                            {"RecordConfiguration",
-                             Structure({{"RecordFormatType",
-                                         String()
-                                             .OneOf({"GSR_JSON", "JSON",
-                                                     "STRING", "BYTE_ARRAY"})
-                                             .Required()},
-                                        {"GSRSchemaARN", String()}})
-                                 .Required()}}))
-                .Required()
-                .Length(1, kListLimitMax)},
-           {"S3DestinationConfiguration", S3DestinationShape()},
-           // RefuseOthers does.
-           {"S3TablesDestinationConfiguration", Structure({})},
-           {"EncryptionConfiguration", Structure({})},
-           {"Tags", TagMapShape()},
-           {"LoggingConfiguration", LogsShape()}}),
-      CreateChannel};
-}
-
-KinesisOperation UpdateChannelOperation() {
-  return {"UpdateChannel",
-          Structure(
-              {{"ChannelARN", ArnShape().Required()},
-               {"S3DestinationConfiguration",
-                Structure({{"DataFreshnessInSeconds", Integer().Required()}})},
-               {"LoggingConfiguration", LogsShape()}}),
-          UpdateChannel};
-}
-
-KinesisOperation DeleteChannelOperation() {
-  return {"DeleteChannel", Structure({{"ChannelARN", ArnShape().Required()}}),
-          DeleteChannel};
-}
-
-KinesisOperation DescribeChannelOperation() {
-  return {"DescribeChannel", Structure({{"ChannelARN", ArnShape().Required()}}),
-          DescribeChannel};
-}
-
-KinesisOperation ListChannelsOperation() {
-  return {"ListChannels", ListOutletsShape(), ListChannels};
+      {"CreateChannel",
+       Structure(
+           {{"ChannelName", ResourceNameShape().Required()},
+            {"ServiceExecutionRoleARN", String()
+                                            .Matching(kRolePattern)
+                                            .Length(1, kRoleCharactersMax)
+                                            .Required()},
+            {"StreamConfigurationList",
+             List(Structure({{"StreamARN", ArnShape().Required()},
+                             {"RecordConfiguration",
+                              Structure({{"RecordFormatType",
+                                          String()
+                                              .OneOf({"GSR_JSON", "JSON",
+                                                      "STRING", "BYTE_ARRAY"})
+                                              .Required()},
+                                         {"GSRSchemaARN", String()}})
+                                  .Required()}}))
+                 .Required()
+                 .Length(1, kListLimitMax)},
+            {"S3DestinationConfiguration", S3DestinationShape()},
+            // RefuseOthers does.
+            {"S3TablesDestinationConfiguration", Structure({})},
+            {"EncryptionConfiguration", Structure({})},
+            {"Tags", TagMapShape()},
+            {"LoggingConfiguration", LogsShape()}}),
+       CreateChannel},
+      {"UpdateChannel",
+       Structure(
+           {{"ChannelARN", ArnShape().Required()},
+            {"S3DestinationConfiguration",
+             Structure({{"DataFreshnessInSeconds", Integer().Required()}})},
+            {"LoggingConfiguration", LogsShape()}}),
+       UpdateChannel},
+      {"DeleteChannel", Structure({{"ChannelARN", ArnShape().Required()}}),
+       DeleteChannel},
+      {"DescribeChannel", Structure({{"ChannelARN", ArnShape().Required()}}),
+       DescribeChannel},
+      {"ListChannels", ListOutletsShape(), ListChannels}};
 }
 
 }  // namespace trireme

@@ -124,37 +124,19 @@ Shape VisibilityShape() {
 
 }  // namespace
 
-KinesisOperation ReceiveQueueRecordsOperation() {
-  return {"ReceiveQueueRecords", ReceiveShape(), Receive<false>};
-}
-
-KinesisOperation ReceiveDeadLetterQueueRecordsOperation() {
-  return {"ReceiveDeadLetterQueueRecords", ReceiveShape(), Receive<true>};
-}
-
-KinesisOperation AcknowledgeQueueRecordsOperation() {
-  return {"AcknowledgeQueueRecords", EntriesShape(),
-          Settle<Kind::KIND_ACKNOWLEDGE, false>};
-}
-
-KinesisOperation AcknowledgeDeadLetterQueueRecordsOperation() {
-  return {"AcknowledgeDeadLetterQueueRecords", EntriesShape(),
-          Settle<Kind::KIND_ACKNOWLEDGE, true>};
-}
-
-KinesisOperation UpdateQueueRecordsVisibilityOperation() {
-  return {"UpdateQueueRecordsVisibility", VisibilityShape(),
-          Settle<Kind::KIND_SET_VISIBILITY, false>};
-}
-
-KinesisOperation UpdateDeadLetterQueueRecordsVisibilityOperation() {
-  return {"UpdateDeadLetterQueueRecordsVisibility", VisibilityShape(),
-          Settle<Kind::KIND_SET_VISIBILITY, true>};
-}
-
-KinesisOperation RestoreDeadLetterQueueRecordsOperation() {
-  return {"RestoreDeadLetterQueueRecords", EntriesShape(),
-          Settle<Kind::KIND_RESTORE, true>};
+std::vector<KinesisOperation> KinesisQueueRecordOperations() {
+  return {{"ReceiveQueueRecords", ReceiveShape(), Receive<false>},
+          {"ReceiveDeadLetterQueueRecords", ReceiveShape(), Receive<true>},
+          {"AcknowledgeQueueRecords", EntriesShape(),
+           Settle<Kind::KIND_ACKNOWLEDGE, false>},
+          {"AcknowledgeDeadLetterQueueRecords", EntriesShape(),
+           Settle<Kind::KIND_ACKNOWLEDGE, true>},
+          {"UpdateQueueRecordsVisibility", VisibilityShape(),
+           Settle<Kind::KIND_SET_VISIBILITY, false>},
+          {"UpdateDeadLetterQueueRecordsVisibility", VisibilityShape(),
+           Settle<Kind::KIND_SET_VISIBILITY, true>},
+          {"RestoreDeadLetterQueueRecords", EntriesShape(),
+           Settle<Kind::KIND_RESTORE, true>}};
 }
 
 }  // namespace trireme

@@ -1,6 +1,7 @@
 // CreateQueue, UpdateQueue, DeleteQueue, DescribeQueue, ListQueues
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "server/aws/kinesis/descriptions.h"
 #include "server/aws/kinesis/operations.h"
@@ -193,38 +194,26 @@ Shape StartShape() {
 
 }  // namespace
 
-KinesisOperation CreateQueueOperation() {
-  return {"CreateQueue",
-          Structure({{"QueueName", ResourceNameShape().Required()},
-                     {"StreamConfigurationList",
-                      List(Structure({{"StreamARN", ArnShape().Required()},
-                                      {"StartingPosition", StartShape()}}))
-                          .Required()
-                          .Length(1, kListLimitMax)},
-                     {"QueueAttributes", AttributesShape()},
-                     {"Tags", TagMapShape()}}),
-          CreateQueue, CheckDeadLetters};
-}
-
-KinesisOperation UpdateQueueOperation() {
-  return {"UpdateQueue",
-          Structure({{"QueueARN", ArnShape().Required()},
-                     {"QueueAttributes", AttributesShape().Required()}}),
-          UpdateQueue, CheckDeadLetters};
-}
-
-KinesisOperation DeleteQueueOperation() {
-  return {"DeleteQueue", Structure({{"QueueARN", ArnShape().Required()}}),
-          DeleteQueue};
-}
-
-KinesisOperation DescribeQueueOperation() {
-  return {"DescribeQueue", Structure({{"QueueARN", ArnShape().Required()}}),
-          DescribeQueue};
-}
-
-KinesisOperation ListQueuesOperation() {
-  return {"ListQueues", ListOutletsShape(), ListQueues};
+std::vector<KinesisOperation> KinesisQueueOperations() {
+  return {{"CreateQueue",
+           Structure({{"QueueName", ResourceNameShape().Required()},
+                      {"StreamConfigurationList",
+                       List(Structure({{"StreamARN", ArnShape().Required()},
+                                       {"StartingPosition", StartShape()}}))
+                           .Required()
+                           .Length(1, kListLimitMax)},
+                      {"QueueAttributes", AttributesShape()},
+                      {"Tags", TagMapShape()}}),
+           CreateQueue, CheckDeadLetters},
+          {"UpdateQueue",
+           Structure({{"QueueARN", ArnShape().Required()},
+                      {"QueueAttributes", AttributesShape().Required()}}),
+           UpdateQueue, CheckDeadLetters},
+          {"DeleteQueue", Structure({{"QueueARN", ArnShape().Required()}}),
+           DeleteQueue},
+          {"DescribeQueue", Structure({{"QueueARN", ArnShape().Required()}}),
+           DescribeQueue},
+          {"ListQueues", ListOutletsShape(), ListQueues}};
 }
 
 }  // namespace trireme

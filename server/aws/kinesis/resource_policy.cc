@@ -1,3 +1,5 @@
+#include <vector>
+
 #include "absl/strings/str_cat.h"
 #include "server/access/authorizer.h"
 #include "server/aws/kinesis/operations.h"
@@ -39,17 +41,11 @@ Task<absl::Status> Delete(KinesisCall& call) {
 
 }  // namespace
 
-KinesisOperation PutResourcePolicyOperation() {
-  return {"PutResourcePolicy", OfResource({{"Policy", String().Required()}}),
-          Put};
-}
-
-KinesisOperation GetResourcePolicyOperation() {
-  return {"GetResourcePolicy", OfResource(), Get};
-}
-
-KinesisOperation DeleteResourcePolicyOperation() {
-  return {"DeleteResourcePolicy", OfResource(), Delete};
+std::vector<KinesisOperation> KinesisPolicyOperations() {
+  return {
+      {"PutResourcePolicy", OfResource({{"Policy", String().Required()}}), Put},
+      {"GetResourcePolicy", OfResource(), Get},
+      {"DeleteResourcePolicy", OfResource(), Delete}};
 }
 
 }  // namespace trireme

@@ -1,4 +1,5 @@
 #include <utility>
+#include <vector>
 
 #include "server/aws/kinesis/descriptions.h"
 #include "server/aws/kinesis/operations.h"
@@ -83,27 +84,18 @@ Shape ConsumerShape() {
 
 }  // namespace
 
-KinesisOperation RegisterStreamConsumerOperation() {
-  return {"RegisterStreamConsumer",
-          OfStreamArn({{"ConsumerName", ResourceNameShape().Required()},
-                       {"Tags", TagMapShape()}}),
-          Register};
-}
-
-KinesisOperation DeregisterStreamConsumerOperation() {
-  return {"DeregisterStreamConsumer", ConsumerShape(), Deregister};
-}
-
-KinesisOperation DescribeStreamConsumerOperation() {
-  return {"DescribeStreamConsumer", ConsumerShape(), Describe};
-}
-
-KinesisOperation ListStreamConsumersOperation() {
-  return {"ListStreamConsumers",
-          OfStreamArn({{"NextToken", NextTokenShape()},
-                       {"MaxResults", ListLimitShape()},
-                       {"StreamCreationTimestamp", Time()}}),
-          ListAll};
+std::vector<KinesisOperation> KinesisConsumerOperations() {
+  return {{"RegisterStreamConsumer",
+           OfStreamArn({{"ConsumerName", ResourceNameShape().Required()},
+                        {"Tags", TagMapShape()}}),
+           Register},
+          {"DeregisterStreamConsumer", ConsumerShape(), Deregister},
+          {"DescribeStreamConsumer", ConsumerShape(), Describe},
+          {"ListStreamConsumers",
+           OfStreamArn({{"NextToken", NextTokenShape()},
+                        {"MaxResults", ListLimitShape()},
+                        {"StreamCreationTimestamp", Time()}}),
+           ListAll}};
 }
 
 }  // namespace trireme
