@@ -90,26 +90,6 @@ void FillHttpDefaults(json* http) {
   FillBucketDefaults(&http->at("S3Configuration"));
 }
 
-// `value` has passed a shape of destination_shapes.h.
-void WriteSettings(const json& value, MessageWriter* writer) {
-  if (value.is_object()) {
-    writer->BeginMap();
-    for (const auto& [name, field] : value.items())
-      WriteSettings(field, &writer->Key(name));
-    writer->EndMap();
-  } else if (value.is_array()) {
-    writer->BeginList();
-    for (const json& element : value) WriteSettings(element, writer);
-    writer->EndList();
-  } else if (value.is_boolean()) {
-    writer->Boolean(value.get<bool>());
-  } else if (value.is_number()) {
-    writer->Integer(value.get<int64_t>());
-  } else {
-    writer->String(value.get_ref<const std::string&>());
-  }
-}
-
 }  // namespace
 
 absl::StatusOr<DestinationSettings> DestinationSettings::Named(
@@ -209,15 +189,15 @@ void DestinationSettings::Describe(MessageWriter* writer) const {
   json fields = fields_;
   if (is_http_) {
     RenameField("S3Configuration", "S3DestinationDescription", &fields);
-    return WriteSettings(fields,
-                         &writer->Key("HttpEndpointDestinationDescription"));
+    return WriteStoredValue(fields,
+                            &writer->Key("HttpEndpointDestinationDescription"));
   }
   RenameField("S3BackupConfiguration", "S3BackupDescription", &fields);
-  WriteSettings(fields, &writer->Key("ExtendedS3DestinationDescription"));
+  WriteStoredValue(fields, &writer->Key("ExtendedS3DestinationDescription"));
   // Firehose describes both forms. The shape drops the extended fields.
   S3DestinationShape(DestinationUse::kConfiguration)
       .CheckTypes(MessageFormat::kJson, &fields);
-  WriteSettings(fields, &writer->Key("S3DestinationDescription"));
+  WriteStoredValue(fields, &writer->Key("S3DestinationDescription"));
 }
 
 }  // namespace trireme

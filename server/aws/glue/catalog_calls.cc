@@ -30,27 +30,6 @@ std::string DefinitionOf(const GlueCall& call, const char* field,
   return definition.dump();
 }
 
-// A definition has no other types than these, and its shape bounds its depth.
-void WriteStoredValue(const nlohmann::json& value, MessageWriter* writer) {
-  if (value.is_object()) {
-    writer->BeginMap();
-    for (const auto& [key, field] : value.items())
-      WriteStoredValue(field, &writer->Key(key));
-    writer->EndMap();
-  } else if (value.is_array()) {
-    writer->BeginList();
-    for (const nlohmann::json& element : value)
-      WriteStoredValue(element, writer);
-    writer->EndList();
-  } else if (value.is_string()) {
-    writer->String(value.get_ref<const std::string&>());
-  } else if (value.is_boolean()) {
-    writer->Boolean(value.get<bool>());
-  } else {
-    writer->Integer(value.get<int64_t>());
-  }
-}
-
 bool AsksForAttribute(const GlueCall& call, absl::string_view attribute) {
   return absl::c_linear_search(call.input().Strings("AttributesToGet"),
                                attribute);

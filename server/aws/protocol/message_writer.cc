@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "nlohmann/json.hpp"
 #include "proto/common/check.h"
 #include "server/aws/protocol/base64.h"
 
@@ -158,6 +159,26 @@ void MessageWriter::Time(absl::Time value) {
   } else {
     Head(cbor_encode_tag, kTimeTag);
     Integer(millis);
+  }
+}
+
+void WriteStoredValue(const nlohmann::json& value, MessageWriter* writer) {
+  if (value.is_object()) {
+    writer->BeginMap();
+    for (const auto& [key, field] : value.items())
+      WriteStoredValue(field, &writer->Key(key));
+    writer->EndMap();
+  } else if (value.is_array()) {
+    writer->BeginList();
+    for (const nlohmann::json& element : value)
+      WriteStoredValue(element, writer);
+    writer->EndList();
+  } else if (value.is_string()) {
+    writer->String(value.get_ref<const std::string&>());
+  } else if (value.is_boolean()) {
+    writer->Boolean(value.get<bool>());
+  } else {
+    writer->Integer(value.get<int64_t>());
   }
 }
 

@@ -14,6 +14,7 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "nlohmann/json_fwd.hpp"
 #include "rapidjson/writer.h"
 #include "server/aws/protocol/message_format.h"
 
@@ -78,6 +79,10 @@ class MessageWriter {
   Output output_{&out_};
   Json json_{output_};
 };
+
+// `value` has passed a Shape, which bounds its depth. It has only maps, lists,
+// strings, Booleans and integers.
+void WriteStoredValue(const nlohmann::json& value, MessageWriter* writer);
 
 }  // namespace trireme
 
