@@ -11,6 +11,8 @@
 #include "proto/common/text/closest_word.h"
 #include "server/access/policy_json.h"
 #include "server/access/policy_values.h"
+#include "server/base/limits/limits.h"
+#include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
@@ -299,6 +301,17 @@ PolicyDecision Policy::Decide(const AccessFacts& facts) const {
     }
   }
   return decision;
+}
+
+absl::Status CheckPolicyText(absl::string_view policy, Policy::Kind kind) {
+  if (policy.size() > kPolicyBytesMax) {
+    return MakeError(ErrorReason::kInvalidArgument,
+                     absl::StrCat("the policy is ", policy.size(),
+                                  " bytes; the limit is ", kPolicyBytesMax));
+  }
+  const absl::StatusOr<Policy> parsed = Policy::Parse(policy, kind);
+  if (parsed.ok()) return absl::OkStatus();
+  return MakeError(ErrorReason::kInvalidArgument, parsed.status().message());
 }
 
 }  // namespace trireme

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "server/access/access_facts.h"
@@ -72,6 +73,9 @@ class Policy {
 
   std::vector<Statement> statements_;
 };
+
+// Returns kInvalidArgument if `policy` is too long or cannot be parsed.
+absl::Status CheckPolicyText(absl::string_view policy, Policy::Kind kind);
 
 }  // namespace trireme
 

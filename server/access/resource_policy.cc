@@ -5,7 +5,6 @@
 #include "nlohmann/json.hpp"
 #include "server/access/policy.h"
 #include "server/access/policy_json.h"
-#include "server/base/limits/limits.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
@@ -28,15 +27,7 @@ absl::Status CheckPolicy(const PutPolicyRequest& request) {
   Violations violations;
   violations.CheckLength("policy", policy, policy.size(), 1, policy.size());
   RETURN_IF_ERROR(violations.ToStatus());
-  if (policy.size() > kPolicyBytesMax) {
-    return MakeError(ErrorReason::kInvalidArgument,
-                     absl::StrCat("the policy is ", policy.size(),
-                                  " bytes; the limit is ", kPolicyBytesMax));
-  }
-  const absl::StatusOr<Policy> parsed =
-      Policy::Parse(policy, Policy::Kind::kOfResource);
-  if (parsed.ok()) return absl::OkStatus();
-  return MakeError(ErrorReason::kInvalidArgument, parsed.status().message());
+  return CheckPolicyText(policy, Policy::Kind::kOfResource);
 }
 
 std::optional<std::string> WithoutGrants(absl::string_view policy,

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "proto/common/check.h"
 #include "proto/common/text/quantity.h"
+#include "server/access/policy.h"
 #include "server/base/limits/limits.h"
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
@@ -68,18 +69,6 @@ absl::Status CheckUserName(absl::string_view name) {
                    absl::StrCat("invalid user or role name '", name,
                                 "'; use 1 to ", kUserNameCharactersMax,
                                 " letters, digits and ", kUserNameSigns));
-}
-
-absl::Status CheckUserPolicy(absl::string_view policy) {
-  if (policy.size() > kPolicyBytesMax) {
-    return MakeError(ErrorReason::kInvalidArgument,
-                     absl::StrCat("the policy is ", policy.size(),
-                                  " bytes; the limit is ", kPolicyBytesMax));
-  }
-  const absl::StatusOr<Policy> parsed =
-      Policy::Parse(policy, Policy::Kind::kOfUser);
-  if (parsed.ok()) return absl::OkStatus();
-  return MakeError(ErrorReason::kInvalidArgument, parsed.status().message());
 }
 
 absl::Status NoSuchUser(absl::string_view name) {
@@ -277,7 +266,7 @@ Task<absl::StatusOr<bool>> AccessOperations::PutUser(absl::string_view name,
                                                      absl::string_view policy,
                                                      RequestContext context) {
   CO_RETURN_IF_ERROR(CheckUserName(name));
-  CO_RETURN_IF_ERROR(CheckUserPolicy(policy));
+  CO_RETURN_IF_ERROR(CheckPolicyText(policy, Policy::Kind::kOfUser));
   const absl::Time now = tables_->clock()->WallNow();
   bool is_new = false;
   const auto plan =
@@ -297,7 +286,7 @@ Task<absl::Status> AccessOperations::PutRole(absl::string_view name,
                                              uint32_t session_seconds_max,
                                              RequestContext context) {
   CO_RETURN_IF_ERROR(CheckUserName(name));
-  CO_RETURN_IF_ERROR(CheckUserPolicy(policy));
+  CO_RETURN_IF_ERROR(CheckPolicyText(policy, Policy::Kind::kOfUser));
   CO_RETURN_IF_ERROR(CheckTrustRules(trust_rules));
   if (session_seconds_max != 0)
     CO_RETURN_IF_ERROR(CheckSessionSeconds(session_seconds_max));
