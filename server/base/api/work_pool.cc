@@ -40,18 +40,10 @@ Task<> WorkPool::Enter() {
 }
 
 Task<bool> WorkPool::TryEnter() {
-  co_return co_await TryEnterBy(&WorkPool::TrySchedule);
-}
-
-Task<bool> WorkPool::TryEnterBulk() {
-  co_return co_await TryEnterBy(&WorkPool::TryScheduleBulk);
-}
-
-Task<bool> WorkPool::TryEnterBy(bool (WorkPool::*schedule)(Job&)) {
   bool has_entered = true;
   const auto begin = [&](Resume<> resume) {
     Job job = std::move(resume);
-    if ((this->*schedule)(job)) return;
+    if (TrySchedule(job)) return;
     has_entered = false;
     job();
   };

@@ -42,11 +42,10 @@ class WorkPool {
   // queue of their own, and the two queues take turns.
   [[nodiscard]] bool TryScheduleBulk(Job& job);
 
-  // The same three for a coroutine, which continues on a thread of the pool.
-  // After false, it continues on its previous thread.
+  // Schedule and TrySchedule for a coroutine, which continues on a thread of
+  // the pool. After false, it continues on its previous thread.
   Task<> Enter();
   Task<bool> TryEnter();
-  Task<bool> TryEnterBulk();
 
   // Runs one job on the calling thread; false when there is none.
   bool RunOne();
@@ -54,7 +53,6 @@ class WorkPool {
   void Stop();
 
  private:
-  Task<bool> TryEnterBy(bool (WorkPool::*schedule)(Job&));
   void Work();
   Job TakeFirst() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 

@@ -19,7 +19,6 @@ namespace {
 constexpr absl::Duration kRenewTimeout = absl::Seconds(5);
 constexpr absl::Duration kRemoveTimeout = absl::Seconds(10);
 constexpr absl::Duration kRenewPause = absl::Minutes(1);
-constexpr absl::Duration kWarningPause = absl::Minutes(1);
 // From the creation of the next key. No stream keeps records for more than 365
 // days, also if it is restored with a longer retention period. The other days
 // cover the puts of nodes that have not replicated the next key yet.
