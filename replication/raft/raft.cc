@@ -237,22 +237,7 @@ LogIndex Raft::last_index() const { return log_.last_index(); }
 LogIndex Raft::persisted_index() const { return log_.persisted_index(); }
 const Entry& Raft::EntryAt(LogIndex index) const { return log_.EntryAt(index); }
 Term Raft::TermAt(LogIndex index) const { return log_.TermAt(index); }
-const Membership& Raft::MembershipAt(LogIndex index) const {
-  CHECK(index >= log_.base_index() && index <= log_.last_index(),
-        absl::StrCat("no membership is known at index ", index));
-  return memberships_.At(index);
-}
 size_t Raft::uncommitted_bytes() const { return uncommitted_bytes_; }
-
-LogIndex Raft::lowest_needed_index() const {
-  LogIndex lowest = log_.last_index() + 1;
-  for (const Progress& progress : progress_) {
-    if (progress.silent_ticks >= config_.election_ticks) continue;
-    // One that waits for a snapshot needs what is behind our base.
-    lowest = std::min(lowest, std::max(progress.match, log_.base_index()) + 1);
-  }
-  return lowest;
-}
 
 std::vector<PeerStatus> Raft::peers() const {
   std::vector<PeerStatus> peers;

@@ -176,7 +176,7 @@ class Raft {
   // perhaps a deposed leader's, would seem to lead up to what is written next.
   // When last_index() is `index` afterwards, nothing that the owner's disk
   // holds of the log belongs to it any more. `membership` is the source's
-  // MembershipAt(index); without voters ours stays.
+  // membership at `index`; without voters ours stays.
   void SnapshotInstalled(LogIndex index, Term term,
                          Membership membership = Membership());
   void SnapshotFailed();
@@ -218,13 +218,8 @@ class Raft {
   bool membership_is_committed() const {
     return memberships_.current_index() <= commit_;
   }
-  // In force at base_index() <= index <= last_index().
-  const Membership& MembershipAt(LogIndex index) const;
   size_t uncommitted_bytes() const;
   bool is_transferring() const { return transfer_target_ != NodeId(); }
-  // The lowest index any live follower still needs from this leader's log;
-  // last_index() + 1 when nobody needs anything.
-  LogIndex lowest_needed_index() const;
   std::vector<PeerStatus> peers() const;
   // Aborts on a broken invariant; simulators call it after each step.
   void CheckInvariants() const;

@@ -110,11 +110,6 @@ void RestoredCatalog::KeepOnly(StreamId stream) {
                               ChannelPositionPrefix, &tables);
 }
 
-bool RestoredCatalog::HasReaders() const {
-  return !ItemsWithPrefix(tables, kQueueTable, kQueueRowPrefix).empty() ||
-         !ItemsWithPrefix(tables, kChannelTable, kChannelRowPrefix).empty();
-}
-
 void RestoredCatalog::WriteTo(ChunkStream* chunks) const {
   chunks->Next().AddNextStreamId(next_stream_id);
   chunks->Next().AddAccount(account);

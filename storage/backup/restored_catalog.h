@@ -25,8 +25,6 @@ struct RestoredCatalog {
   // Leaves one stream, with its consumer groups, data keys, queues and
   // channels.
   void KeepOnly(StreamId stream);
-  // Whether it has a queue or a channel.
-  bool HasReaders() const;
   void WriteTo(ChunkStream* chunks) const;
 
   std::map<StreamId, std::shared_ptr<const Stream>> streams;

@@ -167,12 +167,6 @@ Key StreamKey(StreamId stream) {
   return Key(KeyKind::kStream).Then(stream.value());
 }
 
-std::optional<StreamId> DecodeStreamKey(absl::string_view key) {
-  uint32_t stream = 0;
-  if (!Decode(key, KeyKind::kStream, &stream)) return std::nullopt;
-  return StreamId(stream);
-}
-
 Key StreamObjectsKey(const StreamPlace& place) {
   return Key(KeyKind::kTierObject)
       .Then(place.group.value())

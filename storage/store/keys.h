@@ -191,7 +191,6 @@ Key PartitionKey(const PartitionId& id);
 std::optional<PartitionId> DecodePartitionKey(absl::string_view key);
 
 Key StreamKey(StreamId stream);
-std::optional<StreamId> DecodeStreamKey(absl::string_view key);
 
 inline Key NextStreamIdKey() { return Key(KeyKind::kNextStreamId); }
 inline Key AccountKey() { return Key(KeyKind::kAccount); }

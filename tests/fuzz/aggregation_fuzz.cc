@@ -42,7 +42,7 @@ void ReadBytes(Input& input, std::string data) {
   CHECK(status.ok() || absl::IsResourceExhausted(status), status.ToString());
   uint64_t bytes = 0;
   for (const UserRecord& user : records) bytes += user.data.size();
-  CHECK(bytes <= client::kCompressionRatioMax * data.size());
+  CHECK(bytes <= kCompressionRatioMax * data.size());
 }
 
 // Any message at all, with the right digest.

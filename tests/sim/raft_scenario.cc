@@ -410,7 +410,7 @@ std::string RaftScenario::InFlight() const {
 // expect read 1 77 at 5 | expect no read 1 77 | expect read 1 77 fails
 // expect refused 1 | expect accepted 1 | expect [not] recovering 3
 // expect [not] pulling 3 | expect pulls 3 1    asked once to pull a state
-// expect commit|last|base|persisted|term|follows|needed 1 5
+// expect commit|last|base|persisted|term|follows 1 5
 // expect role 1 candidate
 // expect voters 1 1 2 3 [joint]    as node 1 sees it
 // expect match 1 2 5    leader 1 knows that 2 holds everything up to 5
@@ -513,9 +513,6 @@ std::string RaftScenario::ExpectOfNode(const Words& words) {
   if (what == "term") return Differs(what, expected, core.term());
   if (what == "follows") {
     return Differs("its leader", expected, core.leader().value());
-  }
-  if (what == "needed") {
-    return Differs(what, expected, core.lowest_needed_index());
   }
   return "unknown expectation";
 }

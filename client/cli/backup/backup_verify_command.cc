@@ -35,9 +35,6 @@ absl::StatusOr<std::vector<std::string>> MasterKeysOfCluster(
         absl::StrCat("the endpoint belongs to cluster '", status.cluster_name(),
                      "', not '", cluster, "'"));
   }
-  if (!status.has_master_keys())
-    return absl::UnimplementedError(
-        "the node runs an older release, which does not report them");
   return std::vector<std::string>(status.master_keys().ids().begin(),
                                   status.master_keys().ids().end());
 }

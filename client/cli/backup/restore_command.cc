@@ -70,13 +70,6 @@ std::string ReadersText(absl::string_view kind,
   return text;
 }
 
-// A node of release 0.2 neither restores nor reports queues and channels.
-bool IgnoredReaders(const RestorePoint& point,
-                    const v1::RestoredStream& restored) {
-  return restored.queues().empty() && restored.channels().empty() &&
-         point.catalog().HasReaders();
-}
-
 // Fails if the restore left out something that the user asked for.
 absl::Status CheckRestoreIsComplete(const v1::RestoreStreamRequest& request,
                                     const RestorePoint& point,
@@ -97,8 +90,6 @@ absl::Status CheckRestoreIsComplete(const v1::RestoreStreamRequest& request,
   if (request.stream_name() == request.backup_stream_name()) {
     add_failed("queue", restored.queues());
     add_failed("channel", restored.channels());
-    if (IgnoredReaders(point, restored))
-      gaps.push_back("its queues and channels were not restored");
   }
   if (gaps.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(

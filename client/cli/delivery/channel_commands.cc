@@ -211,13 +211,7 @@ int Update(Session& session, client::Client& client,
   request.set_key_template(key_template);
   const absl::Status added = AddSchema(client, options, &request);
   if (!added.ok()) return session.Fail(added);
-  const absl::StatusOr<v1::Channel> channel = client.UpdateChannel(request);
-  if (channel.ok() && !key_template.empty() &&
-      channel->settings().key_template() != key_template) {
-    return session.Fail(absl::UnimplementedError(
-        "the node has ignored --key-template; upgrade the cluster first"));
-  }
-  return Tell(session, channel, "was updated");
+  return Tell(session, client.UpdateChannel(request), "was updated");
 }
 
 std::string ProgressText(const v1::ChannelRedelivery& redelivery) {

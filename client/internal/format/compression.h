@@ -16,11 +16,6 @@ struct ZSTD_CCtx_s;
 
 namespace trireme::client {
 
-using trireme::HasProducerMark;
-using trireme::kCompressionRatioMax;
-using trireme::kDecompressedBytesMax;
-using trireme::MayBeCompressed;
-
 // The reason of the error (client/error.h).
 inline constexpr char kDecompressedTooLarge[] = "DecompressedTooLarge";
 

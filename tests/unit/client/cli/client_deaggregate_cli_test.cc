@@ -39,7 +39,7 @@ TEST_F(CliTest, LinesAreAggregatedAndCompressedWhenAsked) {
       << err_;
   EXPECT_THAT(out_, HasSubstr("1,000 records"));
   ASSERT_LT(fake_.records("s").size(), 10u);
-  EXPECT_TRUE(client::MayBeCompressed(fake_.records("s")[0].data()));
+  EXPECT_TRUE(MayBeCompressed(fake_.records("s")[0].data()));
 
   ASSERT_EQ(Run({"get", "s"}), kExitOk);
   EXPECT_THAT(out_, Not(HasSubstr("line 7\n")));

@@ -313,22 +313,6 @@ TEST(RaftLeaderTest, OffersItsStateToWhoNeedsTrimmedEntries) {
   EXPECT_EQ(append.entries.size(), 2u);
 }
 
-TEST(RaftLeaderTest, KnowsTheLowestEntryALiveFollowerNeeds) {
-  TestNode node;
-  EXPECT_EQ(node.core.lowest_needed_index(), 1u);
-  node.Lead();
-  node.Propose(4);
-  node.Step(MakeAccept(2, 1, 5, 1));
-  node.Step(MakeAccept(3, 1, 3, 1));
-  EXPECT_EQ(node.core.lowest_needed_index(), 4u);
-  // One that is silent for an election timeout holds nothing back.
-  for (int i = 0; i < 10; ++i) {
-    node.Tick();
-    node.Step(MakeMessage(MessageType::kHeartbeatReply, 2, 1));
-  }
-  EXPECT_EQ(node.core.lowest_needed_index(), 6u);
-}
-
 TEST(RaftLeaderTest, CountsWhatIsNotCommitted) {
   TestNode node;
   node.Lead();

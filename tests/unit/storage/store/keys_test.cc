@@ -74,22 +74,21 @@ TEST(KeysTest, EveryKeyRoundTripsAndNoOtherDecodes) {
   EXPECT_EQ(DecodeShardStateKey(keys[2])->shard.shard, ShardIndex(9));
   EXPECT_EQ(DecodePartitionKey(keys[3])->number, 77u);
   EXPECT_EQ(DecodePartitionKey(keys[3])->retention, RetentionClass::kYear);
-  EXPECT_EQ(DecodeStreamKey(keys[4]), StreamId(9));
   EXPECT_EQ(DecodeProducerKey(keys[7])->row, (ProducerRowId{1ull << 40, 11}));
   EXPECT_EQ(DecodeItemTableKey(keys[8]), 12u);
   for (const std::string& key : keys) {
     const int decoders =
         DecodeGroupKey(key).has_value() + DecodeShardStateKey(key).has_value() +
-        DecodePartitionKey(key).has_value() + DecodeStreamKey(key).has_value() +
-        DecodeBlockKey(key).has_value() + DecodeProducerKey(key).has_value() +
+        DecodePartitionKey(key).has_value() + DecodeBlockKey(key).has_value() +
+        DecodeProducerKey(key).has_value() +
         DecodeItemTableKey(key).has_value();
-    EXPECT_EQ(decoders, key.size() == 1 ? 0 : 1);
+    // A stream's key has no decoder, because its row holds the ID.
+    EXPECT_EQ(decoders, key.size() == 1 || key == keys[4] ? 0 : 1);
     for (const std::string& other :
          {key + "x", key.substr(0, key.size() - 1)}) {
       EXPECT_FALSE(DecodeGroupKey(other) || DecodeShardStateKey(other) ||
-                   DecodePartitionKey(other) || DecodeStreamKey(other) ||
-                   DecodeBlockKey(other) || DecodeProducerKey(other) ||
-                   DecodeItemTableKey(other));
+                   DecodePartitionKey(other) || DecodeBlockKey(other) ||
+                   DecodeProducerKey(other) || DecodeItemTableKey(other));
     }
   }
 }
