@@ -128,10 +128,7 @@ Examples:
                      "Simulate a call without TLS");
   simulate->add_flag("--check", options->check,
                      "Exit with 1 if the call would be denied");
-  RunWithClient(*simulate, session,
-                [&session, options](client::Client& client) {
-                  return Simulate(session, client, *options);
-                });
+  RunWithClient(*simulate, session, options, Simulate);
 }
 
 }  // namespace

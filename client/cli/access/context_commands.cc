@@ -141,13 +141,8 @@ int ListContexts(Session& session) {
     table.AddRow({name, selected ? "yes" : "",
                   absl::StrJoin(context.endpoints, ","), key});
   }
-  Console& console = session.console();
-  if (session.json()) {
-    console.out << Dump(json, true) << "\n";
-  } else {
-    table.Print(console.out, console.out_is_terminal);
-  }
-  return kExitOk;
+  if (session.json()) return ShowJson(session, json);
+  return ShowTable(session, table);
 }
 
 int SelectContext(Session& session, const std::string& name) {

@@ -41,13 +41,10 @@ absl::Status PutUser(Session& session, client::Client& client,
 int ShowKey(Session& session, const std::string& user,
             const client::AccessKey& key, const std::string& note) {
   if (session.json()) {
-    session.console().out << Dump({{"AccessKey",
-                                    {{"UserName", user},
-                                     {"AccessKeyId", key.id},
-                                     {"SecretAccessKey", key.secret}}}},
-                                  true)
-                          << "\n";
-    return kExitOk;
+    return ShowJson(session, {{"AccessKey",
+                               {{"UserName", user},
+                                {"AccessKeyId", key.id},
+                                {"SecretAccessKey", key.secret}}}});
   }
   session.console().out << "export AWS_ACCESS_KEY_ID=" << key.id << "\n"
                         << "export AWS_SECRET_ACCESS_KEY=" << key.secret
@@ -142,13 +139,8 @@ int ListKeys(Session& session, client::Client& client,
                              {"Arn", user.arn()},
                              {"AccessKeys", keys}});
   }
-  Console& console = session.console();
-  if (session.json()) {
-    console.out << Dump(json, true) << "\n";
-  } else {
-    table.Print(console.out, console.out_is_terminal);
-  }
-  return kExitOk;
+  if (session.json()) return ShowJson(session, json);
+  return ShowTable(session, table);
 }
 
 template <bool kDisabled>
@@ -263,10 +255,7 @@ void AddKeyCommands(CLI::App& app, Session& session) {
                        is_user ? "Name of the user" : "ID of the access key")
           ->required();
     }
-    RunWithClient(*added, session,
-                  [&session, options, run](client::Client& client) {
-                    return run(session, client, *options);
-                  });
+    RunWithClient(*added, session, options, run);
     return added;
   };
   AddPolicyOptions(add("create", "Create an access key, and its user if needed",

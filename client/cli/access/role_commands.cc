@@ -67,13 +67,8 @@ int ListRoles(Session& session, client::Client& client) {
          {"Policy", user.policy()},
          {"MaxSessionDuration", user.max_session_duration_seconds()}});
   }
-  Console& console = session.console();
-  if (session.json()) {
-    console.out << Dump({{"Roles", roles}}, true) << "\n";
-  } else {
-    table.Print(console.out, console.out_is_terminal);
-  }
-  return kExitOk;
+  if (session.json()) return ShowJson(session, {{"Roles", roles}});
+  return ShowTable(session, table);
 }
 
 int DeleteRole(Session& session, client::Client& client,
@@ -130,9 +125,7 @@ Examples:
                   "Longest session in seconds, from 900 to 43200. Without it, "
                   "a role keeps its value, which starts at 3600")
       ->check(InRange(900, 43'200));
-  RunWithClient(*put, session, [&session, options](client::Client& client) {
-    return PutRole(session, client, *options);
-  });
+  RunWithClient(*put, session, options, PutRole);
 
   CLI::App* const list =
       role->add_subcommand("list", "List roles and their trust rules");

@@ -80,15 +80,10 @@ int ListRuns(Session& session, const ListRunsOptions& options) {
   }
   if (runs.empty())
     Warn(session, "no run contains a stream named '" + options.stream + "'");
-  Console& console = session.console();
-  if (session.json()) {
-    console.out << Dump({{"Cluster", backup->index.cluster}, {"Runs", runs}},
-                        true)
-                << "\n";
-  } else {
-    table.Print(console.out, console.out_is_terminal);
-  }
-  return kExitOk;
+  if (session.json())
+    return ShowJson(session,
+                    {{"Cluster", backup->index.cluster}, {"Runs", runs}});
+  return ShowTable(session, table);
 }
 
 struct PruneOptions {

@@ -206,9 +206,7 @@ Examples:
           "--repair", options->repair,
           "Rebuild a node from the others if it is the only one that differs")
       ->excludes(group);
-  RunWithClient(*verify, session, [&session, options](client::Client& client) {
-    return Verify(session, client, *options);
-  });
+  RunWithClient(*verify, session, options, Verify);
 }
 
 }  // namespace trireme::cli

@@ -55,14 +55,12 @@ int List(Session& session, client::Client& client,
          const ConsumerOptions& options) {
   const auto consumers = client.ListStreamConsumers(options.stream);
   if (!consumers.ok()) return session.Fail(consumers.status());
-  Console& console = session.console();
   if (session.json()) {
     Json all = Json::array();
     for (const auto& consumer : *consumers) {
       all.push_back(ConsumerJson(consumer));
     }
-    console.out << Dump({{"Consumers", all}}, true) << "\n";
-    return kExitOk;
+    return ShowJson(session, {{"Consumers", all}});
   }
   Table table({{"CONSUMER"}, {"STATUS"}, {"CREATED"}, {"ARN"}});
   for (const v1::Consumer& consumer : *consumers) {
@@ -71,8 +69,7 @@ int List(Session& session, client::Client& client,
                   FormatTime(consumer.consumer_creation_timestamp()),
                   consumer.consumer_arn()});
   }
-  table.Print(console.out, console.out_is_terminal);
-  return kExitOk;
+  return ShowTable(session, table);
 }
 
 int Describe(Session& session, client::Client& client,
@@ -80,12 +77,10 @@ int Describe(Session& session, client::Client& client,
   const auto found =
       client.DescribeStreamConsumer(options.stream, options.consumer);
   if (!found.ok()) return session.Fail(found.status());
-  Console& console = session.console();
   if (session.json()) {
     Json json = ConsumerJson(*found);
     json["StreamARN"] = found->stream_arn();
-    console.out << Dump({{"ConsumerDescription", json}}, true) << "\n";
-    return kExitOk;
+    return ShowJson(session, {{"ConsumerDescription", json}});
   }
   Table table({{"FIELD"}, {"VALUE"}});
   table.AddRow({"name", found->consumer_name()});
@@ -93,8 +88,7 @@ int Describe(Session& session, client::Client& client,
   table.AddRow({"status", v1::Consumer::Status_Name(found->consumer_status())});
   table.AddRow({"created", FormatTime(found->consumer_creation_timestamp())});
   table.AddRow({"stream arn", found->stream_arn()});
-  table.Print(console.out, console.out_is_terminal);
-  return kExitOk;
+  return ShowTable(session, table);
 }
 
 int Deregister(Session& session, client::Client& client,
@@ -114,10 +108,7 @@ CLI::App* Add(CLI::App& group, Session& session, const std::string& name,
               ConsumerRun run) {
   CLI::App* const app = group.add_subcommand(name, help);
   app->footer("\nExamples:\n" + example);
-  RunWithClient(*app, session,
-                [&session, options, run](client::Client& client) {
-                  return run(session, client, *options);
-                });
+  RunWithClient(*app, session, options, run);
   return app;
 }
 

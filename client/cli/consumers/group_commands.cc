@@ -71,7 +71,6 @@ int List(Session& session, client::Client& client,
          const GroupOptions& options) {
   const auto rows = FindGroups(client, options.stream);
   if (!rows.ok()) return session.Fail(rows.status());
-  Console& console = session.console();
   if (session.json()) {
     Json all = Json::array();
     for (const auto& [stream, group] : *rows) {
@@ -81,8 +80,7 @@ int List(Session& session, client::Client& client,
                      {"LeaseCount", group.lease_count()},
                      {"FreeLeaseCount", group.free_lease_count()}});
     }
-    console.out << Dump({{"ConsumerGroups", all}}, true) << "\n";
-    return kExitOk;
+    return ShowJson(session, {{"ConsumerGroups", all}});
   }
   Table table({{"STREAM"},
                {"GROUP"},
@@ -95,8 +93,7 @@ int List(Session& session, client::Client& client,
                   absl::StrCat(group.lease_count()),
                   absl::StrCat(group.free_lease_count())});
   }
-  table.Print(console.out, console.out_is_terminal);
-  return kExitOk;
+  return ShowTable(session, table);
 }
 
 // --- describe ---
@@ -254,10 +251,7 @@ CLI::App* Add(CLI::App& parent, Session& session, const std::string& name,
               const std::shared_ptr<GroupOptions>& options, GroupRun run) {
   CLI::App* const app = parent.add_subcommand(name, help);
   app->footer("\nExamples:\n" + examples);
-  RunWithClient(*app, session,
-                [&session, options, run](client::Client& client) {
-                  return run(session, client, *options);
-                });
+  RunWithClient(*app, session, options, run);
   return app;
 }
 

@@ -105,12 +105,8 @@ int TellAll(Session& session, const std::vector<v1::Channel>& channels) {
                   absl::StrCat(channel.rejected_records()),
                   channel.channel_status_reason()});
   }
-  if (session.json()) {
-    session.console().out << Dump({{"Channels", all}}, true) << "\n";
-  } else {
-    table.Print(session.console().out, session.console().out_is_terminal);
-  }
-  return kExitOk;
+  if (session.json()) return ShowJson(session, {{"Channels", all}});
+  return ShowTable(session, table);
 }
 
 int Tell(Session& session, const absl::StatusOr<v1::Channel>& channel,
@@ -397,10 +393,7 @@ void AddChannelCommands(CLI::App& app, Session& session) {
   const auto add = [&, options](const char* name, const char* help,
                                 ChannelRun run) {
     CLI::App* const added = channel->add_subcommand(name, help);
-    RunWithClient(*added, session,
-                  [&session, options, run](client::Client& client) {
-                    return run(session, client, *options);
-                  });
+    RunWithClient(*added, session, options, run);
     return added;
   };
   const auto add_named = [&](const char* name, const char* help,

@@ -108,12 +108,8 @@ int ListAll(Session& session, client::Client& client,
                   schema.data_format(), schema.compatibility(),
                   absl::StrCat(schema.latest_version())});
   }
-  if (session.json()) {
-    session.console().out << Dump({{"Schemas", all}}, true) << "\n";
-  } else {
-    table.Print(session.console().out, session.console().out_is_terminal);
-  }
-  return kExitOk;
+  if (session.json()) return ShowJson(session, {{"Schemas", all}});
+  return ShowTable(session, table);
 }
 
 int Update(Session& session, client::Client& client,
@@ -183,10 +179,7 @@ void AddSchemaCommands(CLI::App& app, Session& session) {
                       absl::string_view(name) == "list"
                           ? "List only this registry's schemas"
                           : "Registry name [default: default-registry]");
-    RunWithClient(*added, session,
-                  [&session, options, run](client::Client& client) {
-                    return run(session, client, *options);
-                  });
+    RunWithClient(*added, session, options, run);
     return added;
   };
   const auto add_named = [&](const char* name, const char* help,

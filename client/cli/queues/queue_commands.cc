@@ -100,12 +100,8 @@ int TellAll(Session& session, const std::vector<v1::Queue>& queues) {
                       : absl::StrCat(queue.max_receive_count()),
                   queue.queue_arn()});
   }
-  if (session.json()) {
-    session.console().out << Dump({{"Queues", all}}, true) << "\n";
-  } else {
-    table.Print(session.console().out, session.console().out_is_terminal);
-  }
-  return kExitOk;
+  if (session.json()) return ShowJson(session, {{"Queues", all}});
+  return ShowTable(session, table);
 }
 
 int Tell(Session& session, const absl::StatusOr<v1::Queue>& queue,
@@ -155,8 +151,7 @@ int Describe(Session& session, client::Client& client,
     } else {
       queue["BacklogError"] = described->backlog_error();
     }
-    out << Dump({{"Queues", Json::array({queue})}}, true) << "\n";
-    return kExitOk;
+    return ShowJson(session, {{"Queues", Json::array({queue})}});
   }
   TellAll(session, {described->queue()});
   if (described->has_backlog()) {
@@ -461,10 +456,7 @@ void AddQueueCommands(CLI::App& app, Session& session) {
   const auto add = [&, options](const char* name, const char* help,
                                 QueueRun run) {
     CLI::App* const added = queue->add_subcommand(name, help);
-    RunWithClient(*added, session,
-                  [&session, options, run](client::Client& client) {
-                    return run(session, client, *options);
-                  });
+    RunWithClient(*added, session, options, run);
     return added;
   };
   const auto add_named = [&](const char* name, const char* help, QueueRun run) {

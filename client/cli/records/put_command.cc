@@ -22,6 +22,7 @@
 #include "client/cli/records/put_options.h"
 #include "client/cli/records/put_tally.h"
 #include "client/cli/session/commands.h"
+#include "client/cli/session/conclude.h"
 #include "client/cli/session/line_source.h"
 #include "client/cli/session/open_file.h"
 #include "client/error.h"
@@ -61,26 +62,18 @@ int PutOne(Session& session, const PutOptions& options) {
   request.set_explicit_hash_key(options.hash_key);
   request.set_dry_run(options.dry_run);
   const auto response = (*client)->PutRecord(request);
-  Console& console = session.console();
   if (client::Reason(response.status()) == kDryRunSucceeded) {
-    console.out << (session.json()
-                        ? Dump({{"DryRun", "succeeded"}}, true)
-                        : "the put would succeed; nothing was written")
-                << "\n";
-    return kExitOk;
+    return Conclude(session, absl::OkStatus(), {{"DryRun", "succeeded"}},
+                    "the put would succeed; nothing was written");
   }
   if (!response.ok()) return session.Fail(response.status());
   if (session.json()) {
-    console.out << Dump({{"ShardId", response->shard_id()},
-                         {"SequenceNumber", response->sequence_number()}},
-                        true)
-                << "\n";
-    return kExitOk;
+    return ShowJson(session, {{"ShardId", response->shard_id()},
+                              {"SequenceNumber", response->sequence_number()}});
   }
   Table table({{"SHARD"}, {"SEQUENCE NUMBER"}});
   table.AddRow({response->shard_id(), response->sequence_number()});
-  table.Print(console.out, console.out_is_terminal);
-  return kExitOk;
+  return ShowTable(session, table);
 }
 
 // What is wrong with --key; empty when it is right.

@@ -6,6 +6,7 @@
 #include <CLI/CLI.hpp>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -59,6 +60,15 @@ void AddVersionCommand(CLI::App& app, Session& session);
 // with a client and gives the exit code.
 void RunWithClient(CLI::App& app, Session& session,
                    std::function<int(client::Client&)> run);
+// The same for a command whose `options` are filled from the command line.
+template <typename Options>
+void RunWithClient(CLI::App& app, Session& session,
+                   const std::shared_ptr<Options>& options,
+                   int (*run)(Session&, client::Client&, const Options&)) {
+  RunWithClient(app, session, [&session, options, run](client::Client& client) {
+    return run(session, client, *options);
+  });
+}
 
 // A check of an option's value: a whole number of `min` to `max`.
 std::function<std::string(const std::string&)> InRange(

@@ -1,4 +1,4 @@
-// How commands that change something end: with what they did, or its failure.
+// How commands end: with what they did or found, or with their failure.
 #ifndef TRIREME_CLIENT_CLI_SESSION_CONCLUDE_H_
 #define TRIREME_CLIENT_CLI_SESSION_CONCLUDE_H_
 
@@ -8,6 +8,7 @@
 #include "absl/status/statusor.h"
 #include "client/cli/output/exit_code.h"
 #include "client/cli/output/format.h"
+#include "client/cli/output/table.h"
 #include "client/cli/session/session.h"
 
 namespace trireme::cli {
@@ -17,6 +18,17 @@ inline int Conclude(Session& session, const absl::Status& status,
                     const Json& json, const std::string& text) {
   if (!status.ok()) return session.Fail(status);
   session.console().out << (session.json() ? Dump(json, true) : text) << "\n";
+  return kExitOk;
+}
+
+// These two print the result of a command, and return its exit code.
+inline int ShowJson(Session& session, const Json& json) {
+  session.console().out << Dump(json, true) << "\n";
+  return kExitOk;
+}
+
+inline int ShowTable(Session& session, const Table& table) {
+  table.Print(session.console().out, session.console().out_is_terminal);
   return kExitOk;
 }
 

@@ -2,10 +2,10 @@
 #include <memory>
 #include <string>
 
-#include "client/cli/output/exit_code.h"
 #include "client/cli/output/format.h"
 #include "client/cli/output/table.h"
 #include "client/cli/session/commands.h"
+#include "client/cli/session/conclude.h"
 
 namespace trireme::cli {
 namespace {
@@ -25,18 +25,14 @@ int Show(Session& session, const absl::StatusOr<Commitment>& commitment) {
     json["EarliestAllowedEndAt"] =
         FormatTime(commitment->earliest_allowed_end_at());
   }
-  Console& console = session.console();
   if (session.json()) {
-    console.out << Dump({{"MinimumThroughputBillingCommitment", json}}, true)
-                << "\n";
-    return kExitOk;
+    return ShowJson(session, {{"MinimumThroughputBillingCommitment", json}});
   }
   Table table({{"MINIMUM THROUGHPUT BILLING COMMITMENT"}, {"VALUE"}});
   for (const auto& [name, value] : json.items()) {
     table.AddRow({name, value.get<std::string>()});
   }
-  table.Print(console.out, console.out_is_terminal);
-  return kExitOk;
+  return ShowTable(session, table);
 }
 
 }  // namespace

@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "client/cli/output/exit_code.h"
 #include "client/cli/output/table.h"
 #include "client/cli/session/commands.h"
 #include "client/cli/session/conclude.h"
@@ -70,12 +69,9 @@ int DescribeSummary(Session& session, client::Client& client,
   request.set_include_usage(true);
   const auto summary = client.DescribeStreamSummary(request);
   if (!summary.ok()) return session.Fail(summary.status());
-  Console& console = session.console();
   if (session.json()) {
-    console.out << Dump({{"StreamDescriptionSummary", SummaryJson(*summary)}},
-                        true)
-                << "\n";
-    return kExitOk;
+    return ShowJson(session,
+                    {{"StreamDescriptionSummary", SummaryJson(*summary)}});
   }
   Table table({{"FIELD"}, {"VALUE"}});
   AddStreamRows(table, *summary);
@@ -100,8 +96,7 @@ int DescribeSummary(Session& session, client::Client& client,
         {"distribution", v1::RecordDistributionStrategy_Name(
                              summary->record_distribution_strategy())});
   }
-  table.Print(console.out, console.out_is_terminal);
-  return kExitOk;
+  return ShowTable(session, table);
 }
 
 int UpdateMode(Session& session, client::Client& client,
@@ -146,7 +141,6 @@ int ListScalingDecisions(Session& session, client::Client& client,
                          const CapacityOptions& options) {
   const auto decisions = client.ListScalingDecisions(options.stream);
   if (!decisions.ok()) return session.Fail(decisions.status());
-  Console& console = session.console();
   if (session.json()) {
     Json all = Json::array();
     for (const v1::ScalingDecision& decision : *decisions) {
@@ -158,8 +152,7 @@ int ListScalingDecisions(Session& session, client::Client& client,
                      {"ShardIds", shards},
                      {"Reason", decision.reason()}});
     }
-    console.out << Dump({{"ScalingDecisions", all}}, true) << "\n";
-    return kExitOk;
+    return ShowJson(session, {{"ScalingDecisions", all}});
   }
   Table table({{"TIME"}, {"ACTION"}, {"SHARDS"}, {"REASON"}});
   for (const v1::ScalingDecision& decision : *decisions) {
@@ -170,8 +163,7 @@ int ListScalingDecisions(Session& session, client::Client& client,
                       : absl::StrJoin(decision.shard_ids(), " "),
                   decision.reason()});
   }
-  table.Print(console.out, console.out_is_terminal);
-  return kExitOk;
+  return ShowTable(session, table);
 }
 
 }  // namespace
@@ -187,10 +179,7 @@ void AddCapacityCommands(CLI::App& app, Session& session) {
                                " orders", example, "\n"));
     added->add_option("STREAM", options->stream, "Name of the stream")
         ->required();
-    RunWithClient(*added, session,
-                  [&session, options, run](client::Client& client) {
-                    return run(session, client, *options);
-                  });
+    RunWithClient(*added, session, options, run);
     return added;
   };
   constexpr char kWait[] = "Wait until the stream is ACTIVE again";

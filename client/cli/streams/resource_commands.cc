@@ -100,10 +100,7 @@ void AddResourceCommands(CLI::App& app, Session& session) {
         ->add_option("ARN", options->arn,
                      "ARN of a stream, consumer, queue or channel")
         ->required();
-    RunWithClient(*added, session,
-                  [&session, options, run](client::Client& client) {
-                    return run(session, client, *options);
-                  });
+    RunWithClient(*added, session, options, run);
     return added;
   };
   AddTagsOption(*add("tag-resource", "tag",

@@ -88,9 +88,7 @@ Examples:
   AddRetentionOptions(*app, options->change, /*is_creation=*/false);
   app->add_flag("--wait", options->wait,
                 "Wait until the stream is ACTIVE again");
-  RunWithClient(*app, session, [&session, options](client::Client& client) {
-    return UpdateRetention(session, client, *options);
-  });
+  RunWithClient(*app, session, options, UpdateRetention);
 }
 
 int Trim(Session& session, client::Client& client,
@@ -139,9 +137,7 @@ Examples:
          absl::StrCat("The oldest arrival time to keep: now, ", kTimeExamples))
       ->type_name("TIME")
       ->required();
-  RunWithClient(*app, session, [&session, options](client::Client& client) {
-    return Trim(session, client, *options);
-  });
+  RunWithClient(*app, session, options, Trim);
 }
 
 int64_t ParseRetentionSeconds(const std::string& text) {

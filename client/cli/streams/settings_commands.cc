@@ -133,15 +133,13 @@ int DescribeLimits(Session& session, client::Client& client,
                    const SettingsOptions& /*options*/) {
   const auto limits = client.DescribeLimits();
   if (!limits.ok()) return session.Fail(limits.status());
-  Console& console = session.console();
   if (session.json()) {
     const Json json{
         {"ShardLimit", limits->shard_limit()},
         {"OpenShardCount", limits->open_shard_count()},
         {"OnDemandStreamCount", limits->on_demand_stream_count()},
         {"OnDemandStreamCountLimit", limits->on_demand_stream_count_limit()}};
-    console.out << Dump(json, true) << "\n";
-    return kExitOk;
+    return ShowJson(session, json);
   }
   Table table({{"RESOURCE"}, {"IN USE"}, {"LIMIT"}});
   table.AddRow({"open shards", absl::StrCat(limits->open_shard_count()),
@@ -149,8 +147,7 @@ int DescribeLimits(Session& session, client::Client& client,
   table.AddRow({"on-demand streams",
                 absl::StrCat(limits->on_demand_stream_count()),
                 absl::StrCat(limits->on_demand_stream_count_limit())});
-  table.Print(console.out, console.out_is_terminal);
-  return kExitOk;
+  return ShowTable(session, table);
 }
 
 CLI::App* Add(CLI::App& stream, Session& session, const std::string& name,
@@ -159,10 +156,7 @@ CLI::App* Add(CLI::App& stream, Session& session, const std::string& name,
               SettingsRun run) {
   CLI::App* const app = stream.add_subcommand(name, help);
   app->footer("\nExamples:\n  " + example + "\n");
-  RunWithClient(*app, session,
-                [&session, options, run](client::Client& client) {
-                  return run(session, client, *options);
-                });
+  RunWithClient(*app, session, options, run);
   return app;
 }
 

@@ -9,10 +9,10 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "client/cli/output/exit_code.h"
 #include "client/cli/output/format.h"
 #include "client/cli/output/table.h"
 #include "client/cli/session/commands.h"
+#include "client/cli/session/conclude.h"
 #include "client/cli/streams/shard_share.h"
 
 namespace trireme::cli {
@@ -87,12 +87,10 @@ int List(Session& session, const ShardOptions& options) {
   }
   const auto shards = (*client)->ListShards(request);
   if (!shards.ok()) return session.Fail(shards.status());
-  Console& console = session.console();
   if (session.json()) {
     Json all = Json::array();
     for (const v1::Shard& shard : *shards) all.push_back(ShardJson(shard));
-    console.out << Dump({{"Shards", all}}, true) << "\n";
-    return kExitOk;
+    return ShowJson(session, {{"Shards", all}});
   }
   Table table({{"SHARD"},
                {"STATE"},
@@ -111,8 +109,7 @@ int List(Session& session, const ShardOptions& options) {
          shard.hash_key_range().starting_hash_key(),
          shard.hash_key_range().ending_hash_key(), Parents(shard)});
   }
-  table.Print(console.out, console.out_is_terminal);
-  return kExitOk;
+  return ShowTable(session, table);
 }
 
 }  // namespace

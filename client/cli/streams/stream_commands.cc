@@ -7,7 +7,6 @@
 
 #include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
-#include "client/cli/output/exit_code.h"
 #include "client/cli/output/format.h"
 #include "client/cli/output/table.h"
 #include "client/cli/session/commands.h"
@@ -179,14 +178,12 @@ int List(Session& session) {
   request.set_include_usage(true);
   const auto streams = (*client)->ListStreams(request);
   if (!streams.ok()) return session.Fail(streams.status());
-  Console& console = session.console();
   if (session.json()) {
     Json all = Json::array();
     for (const v1::StreamSummary& stream : *streams) {
       all.push_back(ListedStreamJson(stream));
     }
-    console.out << Dump({{"StreamSummaries", all}}, true) << "\n";
-    return kExitOk;
+    return ShowJson(session, {{"StreamSummaries", all}});
   }
   Table table({{"STREAM"},
                {"STATUS"},
@@ -198,8 +195,7 @@ int List(Session& session) {
   for (const v1::StreamSummary& stream : *streams) {
     table.AddRow(ListedStreamRow(stream));
   }
-  table.Print(console.out, console.out_is_terminal);
-  return kExitOk;
+  return ShowTable(session, table);
 }
 
 Json DescriptionJson(const v1::StreamDescription& stream) {
@@ -237,11 +233,8 @@ int Describe(Session& session, const StreamOptions& options) {
   if (!client.ok()) return session.Fail(client.status());
   const auto stream = (*client)->DescribeStream(options.name);
   if (!stream.ok()) return session.Fail(stream.status());
-  Console& console = session.console();
   if (session.json()) {
-    console.out << Dump({{"StreamDescription", DescriptionJson(*stream)}}, true)
-                << "\n";
-    return kExitOk;
+    return ShowJson(session, {{"StreamDescription", DescriptionJson(*stream)}});
   }
   int open = 0;
   for (const v1::Shard& shard : stream->shards()) {
@@ -251,8 +244,7 @@ int Describe(Session& session, const StreamOptions& options) {
   AddStreamRows(table, *stream);
   table.AddRow({"open shards", absl::StrCat(open)});
   table.AddRow({"closed shards", absl::StrCat(stream->shards_size() - open)});
-  table.Print(console.out, console.out_is_terminal);
-  return kExitOk;
+  return ShowTable(session, table);
 }
 
 CLI::App* Add(CLI::App& parent, const std::string& name,
