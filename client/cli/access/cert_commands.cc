@@ -136,11 +136,7 @@ void AddCertCommands(CLI::App& app, Session& session) {
     added->add_option(
         "--dir", options->directory,
         "Directory of the certificates and keys [default: certs]");
-    added->callback([&session, options, run] {
-      session.command = [&session, options, run] {
-        return run(session, *options);
-      };
-    });
+    RunWithoutClient(*added, session, options, run);
     return added;
   };
   const auto add_days = [](CLI::App* command, int& days) {

@@ -235,9 +235,7 @@ Examples:
     added->footer(absl::StrCat("\nExamples:\n  trireme context ", command, " ",
                                example, "\n"));
     added->add_option("NAME", *name, "Name of the context")->required();
-    added->callback([&session, name, run] {
-      session.command = [&session, name, run] { return run(session, *name); };
-    });
+    RunWithoutClient(*added, session, name, run);
     return added;
   };
   add("save", "Save --endpoint and the TLS options as a context, and select it",

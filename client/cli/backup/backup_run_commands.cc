@@ -151,9 +151,7 @@ void AddBackupRunCommands(CLI::App& backup, Session& session) {
                  "Also list the streams in each run");
   list->add_option("--stream", listed->stream,
                    "List only the runs that contain this stream");
-  list->callback([&session, listed] {
-    session.command = [&session, listed] { return ListRuns(session, *listed); };
-  });
+  RunWithoutClient(*list, session, listed, ListRuns);
 
   CLI::App* const prune =
       backup.add_subcommand("prune", "Remove old runs from a backup");
@@ -183,11 +181,7 @@ Examples:
       ->required();
   prune->add_flag("--dry-run", pruned->is_dry_run,
                   "Show what would be removed without removing it");
-  prune->callback([&session, pruned] {
-    session.command = [&session, pruned] {
-      return PruneRuns(session, *pruned);
-    };
-  });
+  RunWithoutClient(*prune, session, pruned, PruneRuns);
 }
 
 }  // namespace trireme::cli

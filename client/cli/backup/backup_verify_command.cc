@@ -179,11 +179,7 @@ Examples:
       ->add_option("LOCATION", *place,
                    "Location of the backup: a directory or s3://BUCKET/PREFIX")
       ->required();
-  verify->callback([&session, place] {
-    session.command = [&session, place] {
-      return VerifyBackup(session, *place);
-    };
-  });
+  RunWithoutClient(*verify, session, place, VerifyBackup);
 }
 
 }  // namespace trireme::cli

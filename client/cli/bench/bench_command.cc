@@ -128,9 +128,7 @@ void AddBenchCommand(CLI::App& app, Session& session) {
   AddBenchLoadOptions(*bench, *options);
   bench->add_flag("--no-read", options->skips_reading,
                   "Do not read the records back");
-  bench->callback([&session, options] {
-    session.command = [&session, options] { return Bench(session, *options); };
-  });
+  RunWithoutClient(*bench, session, options, Bench);
 }
 
 }  // namespace trireme::cli

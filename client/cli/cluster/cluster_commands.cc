@@ -434,9 +434,7 @@ Examples:
       "--max-lag", options->scope.lag_max,
       absl::StrCat("Log entries by which a healthy replica may lag [default: ",
                    options->scope.lag_max, "]"));
-  status->callback([&session, options] {
-    session.command = [&session, options] { return Status(session, *options); };
-  });
+  RunWithoutClient(*status, session, options, Status);
   CLI::App* const rewrap =
       cluster->add_subcommand("rewrap-keys",
                               "Re-encrypt data keys and access key secrets "

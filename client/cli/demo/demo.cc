@@ -260,11 +260,7 @@ Examples:
                    "Records per second in the paced phase [default: 1000]")
       ->check(InRange(1, 100'000));
   demo->add_flag("--keep", options->keep, "Keep the stream afterwards");
-  demo->callback([&session, options] {
-    session.command = [&session, options] {
-      return RunAndPrint(session, *options);
-    };
-  });
+  RunWithoutClient(*demo, session, options, RunAndPrint);
 }
 
 }  // namespace trireme::cli

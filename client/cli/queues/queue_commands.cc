@@ -383,11 +383,7 @@ void AddQueueWorkCommand(CLI::App& queue, Session& session) {
   work->add_flag("--raw", options->raw,
                  "Do not decompress or deaggregate records");
   AddDecompressAllFlag(*work, options->decompress_all)->excludes("--raw");
-  work->callback([&session, options] {
-    session.command = [&session, options] {
-      return RunQueueWorker(session, *options);
-    };
-  });
+  RunWithoutClient(*work, session, options, RunQueueWorker);
 }
 
 void AddQueueSettingOptions(CLI::App* command, QueueOptions* options,

@@ -196,9 +196,7 @@ Examples:
   AddDecompressAllFlag(*get, what.decompress_all)->needs("--deaggregate");
   get->add_flag("--follow", options->follow,
                 "Keep printing new records, like `trireme tail`");
-  get->callback([&session, options] {
-    session.command = [&session, options] { return Get(session, *options); };
-  });
+  RunWithoutClient(*get, session, options, Get);
 }
 
 }  // namespace trireme::cli

@@ -382,11 +382,7 @@ Examples:
                     "Exit when no record has arrived for this long and every "
                     "shard is caught up. Fail if that is still unknown after "
                     "--timeout");
-  tail->callback([&session, options] {
-    session.command = [&session, options] {
-      return RunTail(session, *options);
-    };
-  });
+  RunWithoutClient(*tail, session, options, RunTail);
 }
 
 }  // namespace trireme::cli

@@ -69,6 +69,17 @@ void RunWithClient(CLI::App& app, Session& session,
     return run(session, client, *options);
   });
 }
+// The same for a command that needs no client, or asks the session for one.
+template <typename Options>
+void RunWithoutClient(CLI::App& app, Session& session,
+                      const std::shared_ptr<Options>& options,
+                      int (*run)(Session&, const Options&)) {
+  app.callback([&session, options, run] {
+    session.command = [&session, options, run] {
+      return run(session, *options);
+    };
+  });
+}
 
 // A check of an option's value: a whole number of `min` to `max`.
 std::function<std::string(const std::string&)> InRange(

@@ -98,11 +98,7 @@ CLI::App* Add(CLI::App& parent, Session& session, const std::string& name,
   app->add_option("STREAM", options->stream, "Name of the stream")->required();
   app->add_flag("--wait", options->wait,
                 "Wait until the stream is ACTIVE again");
-  app->callback([&session, options, run] {
-    session.command = [&session, options, run] {
-      return run(session, *options);
-    };
-  });
+  RunWithoutClient(*app, session, options, run);
   return app;
 }
 

@@ -154,9 +154,7 @@ void AddShardCommands(CLI::App& app, Session& session) {
         return parsed.ok() ? std::string()
                            : std::string(parsed.status().message());
       });
-  list->callback([&session, options] {
-    session.command = [&session, options] { return List(session, *options); };
-  });
+  RunWithoutClient(*list, session, options, List);
 }
 
 }  // namespace trireme::cli

@@ -316,9 +316,7 @@ void AddCreateStream(CLI::App& stream, Session& session) {
                    "Encrypt all of the stream's records at rest. The nodes "
                    "need a master key");
   create->add_flag("--wait", options->wait, "Wait until the stream is ACTIVE");
-  create->callback([&session, options] {
-    session.command = [&session, options] { return Create(session, *options); };
-  });
+  RunWithoutClient(*create, session, options, Create);
 }
 
 }  // namespace
@@ -342,11 +340,7 @@ void AddStreamCommands(CLI::App& app, Session& session) {
       Add(*stream, "describe", "Show a stream's settings and shard counts",
           "  trireme stream describe orders\n");
   describe->add_option("NAME", options->name, kName)->required();
-  describe->callback([&session, options] {
-    session.command = [&session, options] {
-      return Describe(session, *options);
-    };
-  });
+  RunWithoutClient(*describe, session, options, Describe);
 
   CLI::App* remove =
       stream->add_subcommand("delete", "Delete a stream and all its records");
@@ -357,9 +351,7 @@ void AddStreamCommands(CLI::App& app, Session& session) {
                    options->enforce_consumer_deletion,
                    "Delete the stream even if it has registered consumers, and "
                    "deregister them");
-  remove->callback([&session, options] {
-    session.command = [&session, options] { return Delete(session, *options); };
-  });
+  RunWithoutClient(*remove, session, options, Delete);
 }
 
 }  // namespace trireme::cli
