@@ -24,7 +24,8 @@ foreach(file ${files})
 endforeach()
 # The sanitizers run these too. Those that need root are skipped without it.
 set(fault_tests backup_faults cell_faults corruption_faults crash_faults disk_faults
-    examples limit_faults network_faults node_faults reader_faults security_faults)
+    examples limit_faults network_faults node_faults reader_faults reshard_faults
+    security_faults)
 list(TRANSFORM fault_tests PREPEND production_)
 set_tests_properties(${fault_tests} PROPERTIES
   LABELS faults COST 70 TIMEOUT 900 SKIP_RETURN_CODE 77)
