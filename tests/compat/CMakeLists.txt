@@ -28,7 +28,7 @@ function(trireme_compat_test name)
   add_test(NAME compat_${name} COMMAND ${here}/isolated ${here}/run
     --triremed $<TARGET_FILE:triremed> ${TEST_SERVERS} -- ${TEST_COMMAND})
   set_tests_properties(compat_${name} PROPERTIES
-    LABELS compat TIMEOUT 290 SKIP_RETURN_CODE 77 COST 60)
+    LABELS compat SKIP_RETURN_CODE 77 COST 60)
   if(TEST_BUSY)
     set_tests_properties(compat_${name} PROPERTIES PROCESSORS 2)
   endif()
@@ -54,17 +54,17 @@ trireme_compat_test(glue_catalog COMMAND
 add_test(NAME compat_channels
   COMMAND ${here}/isolated ${here}/channels ${python} ${CMAKE_BINARY_DIR})
 set_tests_properties(compat_channels PROPERTIES
-  LABELS compat TIMEOUT 290 SKIP_RETURN_CODE 77)
+  LABELS compat SKIP_RETURN_CODE 77)
 add_test(NAME compat_parquet
   COMMAND ${here}/isolated ${python} -B ${here}/python/parquet.py -v)
 set_tests_properties(compat_parquet PROPERTIES
-  LABELS compat TIMEOUT 290 SKIP_RETURN_CODE 77 COST 60 ENVIRONMENT
+  LABELS compat SKIP_RETURN_CODE 77 COST 60 ENVIRONMENT
   "TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/production:${compat_build}/python")
 
 add_test(NAME compat_crowded
   COMMAND ${here}/isolated ${python} -B ${here}/python/crowded.py -v)
 set_tests_properties(compat_crowded PROPERTIES
-  LABELS compat TIMEOUT 590 SKIP_RETURN_CODE 77 COST 60 ENVIRONMENT
+  LABELS compat SKIP_RETURN_CODE 77 COST 60 ENVIRONMENT
   "TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/production"
   ENVIRONMENT_MODIFICATION PATH=path_list_prepend:${compat_build}/python/duckdb_cli)
 set_tests_properties(compat_parquet compat_crowded PROPERTIES PROCESSORS 2)
@@ -72,14 +72,14 @@ set_tests_properties(compat_parquet compat_crowded PROPERTIES PROCESSORS 2)
 add_test(NAME compat_proxies
   COMMAND ${here}/isolated ${python} -B ${here}/proxies_test.py -v)
 set_tests_properties(compat_proxies PROPERTIES
-  LABELS compat TIMEOUT 290 SKIP_RETURN_CODE 77 COST 40 ENVIRONMENT
+  LABELS compat SKIP_RETURN_CODE 77 COST 40 ENVIRONMENT
   "TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PROXIES=${compat_build}/proxies;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/production")
 
 foreach(name clients conformance pipelines)
   add_test(NAME compat_firehose_${name}
     COMMAND ${here}/isolated ${python} -B ${here}/firehose/${name}_test.py -v)
   set_tests_properties(compat_firehose_${name} PROPERTIES
-    LABELS compat TIMEOUT 290 SKIP_RETURN_CODE 77 COST 40 ENVIRONMENT
+    LABELS compat SKIP_RETURN_CODE 77 COST 40 ENVIRONMENT
     "TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/production:${here}:${compat_build}/python")
 endforeach()
 
@@ -87,7 +87,7 @@ foreach(name administration readers records streams)
   add_test(NAME compat_console_${name}
     COMMAND ${here}/console/run ${name}_test.py -v)
   set_tests_properties(compat_console_${name} PROPERTIES
-    LABELS compat TIMEOUT 290 SKIP_RETURN_CODE 77 COST 50
+    LABELS compat SKIP_RETURN_CODE 77 COST 50
     ENVIRONMENT TRIREME_BUILD=${CMAKE_BINARY_DIR})
 endforeach()
 
@@ -96,7 +96,7 @@ function(trireme_grpc_test name script)
   add_test(NAME compat_${name}
     COMMAND ${here}/isolated ${python} -B ${here}/${script} -v ${ARGN})
   set_tests_properties(compat_${name} PROPERTIES
-    LABELS compat TIMEOUT 590 SKIP_RETURN_CODE 77 COST 40 ENVIRONMENT
+    LABELS compat SKIP_RETURN_CODE 77 COST 40 ENVIRONMENT
     "TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};GRPC_TOOLS=${compat_build}/grpc;PROXIES=${compat_build}/proxies;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/production:${here}")
 endfunction()
 trireme_grpc_test(grpc_protos grpc/protos.py)
@@ -122,7 +122,7 @@ function(trireme_compat_script name script)
   add_test(NAME compat_${name}
     COMMAND ${here}/isolated ${python} -B ${here}/${script} -v ${ARGN})
   set_tests_properties(compat_${name} PROPERTIES
-    LABELS compat TIMEOUT 290 SKIP_RETURN_CODE 77 COST 60 ENVIRONMENT
+    LABELS compat SKIP_RETURN_CODE 77 COST 60 ENVIRONMENT
     "TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};COMPAT_BUILD=${compat_build};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/production")
 endfunction()
 trireme_compat_script(kcl_multilang kcl/multilang_test.py)

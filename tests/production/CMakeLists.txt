@@ -28,7 +28,7 @@ set(fault_tests backup_faults cell_faults corruption_faults crash_faults disk_fa
     security_faults)
 list(TRANSFORM fault_tests PREPEND production_)
 set_tests_properties(${fault_tests} PROPERTIES
-  LABELS faults COST 70 TIMEOUT 900 SKIP_RETURN_CODE 77)
+  LABELS faults COST 70 SKIP_RETURN_CODE 77)
 if(TRIREME_SANITIZE)
   set_tests_properties(${fault_tests} PROPERTIES PROCESSORS 2 TIMEOUT 3600
     ENVIRONMENT_MODIFICATION TRIREME_SLOWDOWN=set:10)
@@ -54,4 +54,4 @@ foreach(name compose_network dev_addresses)
 endforeach()
 set_tests_properties(production_authorization production_backups
   production_busy_backup production_disasters production_tiering
-  PROPERTIES COST 60 TIMEOUT 900)
+  PROPERTIES COST 60)

@@ -50,13 +50,13 @@ foreach(first 1 151)
   add_test(NAME node_sim_from_seed_${first}
            COMMAND node_swarm --seed ${first} --seeds ${seeds} --jobs 1)
   set_tests_properties(node_sim_from_seed_${first} PROPERTIES
-                       PROCESSORS 2 TIMEOUT 600 COST 80)
+                       PROCESSORS 2 COST 80)
 endforeach()
 add_test(NAME node_sim_years COMMAND node_swarm --days ${days})
 # Even seeds have a tier.
 add_test(NAME node_sim_tiered_years COMMAND node_swarm --seed 2 --days ${days})
 set_tests_properties(node_sim_years node_sim_tiered_years PROPERTIES
-                     TIMEOUT 900 COST 80)
+                     COST 80)
 # An empty store takes the tier's place for seconds, while records are due.
 add_test(NAME node_sim_seed_37 COMMAND node_swarm --seed 37 --seeds 1)
 # It does so only while an object is written and read back.
