@@ -38,7 +38,7 @@ struct StateMachineOptions {
   std::function<bool()> stop_opening;
   // Time partitions of streams with up to a day of retention
   // (docs/internals/design.md#time-partitions).
-  int64_t partition_ms = 15 * 60 * 1000;
+  int64_t partition_ms = int64_t{15} * 60 * 1000;
   uint64_t partition_bytes_max = 4ull << 30;
   TierOptions tier;
 };

@@ -21,7 +21,7 @@ import subprocess
 import sys
 import time
 
-ONLY_GCC_KNOWS = re.compile(r" (--param=ggc-|-fpch-|-Wno-maybe-)\S*")
+ONLY_GCC_KNOWS = re.compile(r" (--param=ggc-|-fpch-|-Wno-maybe-|-Wno-subobject-)\S*")
 INCLUDE = re.compile(rb'^\s*#\s*include\s*["<]([^">]+)[">]', re.MULTILINE)
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME", "~/.cache")).expanduser()

@@ -26,10 +26,12 @@
 #define CO_ASSIGN_OR_RETURN(left, expression)                           \
   CO_ASSIGN_OR_RETURN_INNER(TRIREME_CONCAT(status_or_, __LINE__), left, \
                             expression)
+// NOLINTBEGIN(bugprone-macro-parentheses): `left` may be a declaration.
 #define CO_ASSIGN_OR_RETURN_INNER(status_or, left, expression)  \
   auto status_or = (expression);                                \
   if (!status_or.ok()) co_return std::move(status_or).status(); \
   left = *std::move(status_or)
+// NOLINTEND(bugprone-macro-parentheses)
 
 // clang then rejects a function that returns a task without being a coroutine,
 // and warns of a task that outlives a temporary argument.

@@ -38,7 +38,7 @@ class Room {
 };
 
 template <typename Iterator>
-FoundItems Collect(Iterator at, Iterator end, Room room) {
+FoundItems Collect(Iterator at, const Iterator& end, Room room) {
   FoundItems found;
   for (; at != end; ++at) {
     if (!room.Take(at->first, at->second)) {

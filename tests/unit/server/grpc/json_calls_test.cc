@@ -21,14 +21,13 @@ TEST_F(JsonCallsTest, NoCallOutlivesTheServer) {
     std::atomic<bool> has_returned = false;
   };
   const auto events = std::make_shared<Events>();
-  Start(
-      server_->json_calls()->Call("trireme.v1.Streams/ListStreams", "", {}),
-      [events](const JsonCalls::Answer&) {
-        events->answered.Notify();
-        if (!events->destroyed.WaitForNotificationWithTimeout(
-                absl::Milliseconds(200)))
-          events->has_returned = true;
-      });
+  Start(server_->json_calls()->Call("trireme.v1.Streams/ListStreams", "", {}),
+        [events](const JsonCalls::Answer&) {
+          events->answered.Notify();
+          if (!events->destroyed.WaitForNotificationWithTimeout(
+                  absl::Milliseconds(200)))
+            events->has_returned = true;
+        });
   events->answered.WaitForNotification();
   server_.reset();
   EXPECT_TRUE(events->has_returned);

@@ -19,9 +19,8 @@ class OutletTest : public ::testing::Test {
     return node_.Run(
         node_.broker.queues().Create({"q", {"s", ""}}, node_.Context()));
   }
-  void Remove(const Queue& queue, std::vector<std::string> keys = {}) {
-    EXPECT_OK(
-        node_.Run(table_.Remove(queue, std::move(keys), node_.Context())));
+  void Remove(const Queue& queue, const std::vector<std::string>& keys = {}) {
+    EXPECT_OK(node_.Run(table_.Remove(queue, keys, node_.Context())));
   }
 
   TestNode node_;
