@@ -20,8 +20,8 @@ raft::Config CoreConfig(const GroupLoopOptions& options, GroupId group,
   config.self = options.self;
   config.voters = voters;
   config.incarnation = options.incarnation;
-  config.seed =
-      options.seed * 1000003 + group.value() * 101 + options.self.value();
+  config.seed = options.seed * 1000003 + uint64_t{group.value()} * 101 +
+                options.self.value();
   config.election_ticks = options.election_ticks;
   config.heartbeat_ticks = options.heartbeat_ticks;
   config.uncommitted_bytes_max = options.uncommitted_bytes_max;
@@ -78,6 +78,7 @@ void GroupTable::AddGroups(const std::vector<AddedGroups>& added,
     bool must_recover = founder == groups.founders.end() ||
                         founder->second != options_.incarnation;
     std::vector<NodeId> founders;
+    founders.reserve(groups.founders.size());
     for (const auto& [node, incarnation] : groups.founders)
       founders.push_back(node);
     if (founders.empty()) {  // They came from a backup.

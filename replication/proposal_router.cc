@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "storage/base/errors.h"
+#include "storage/base/status_macros.h"
 
 namespace trireme {
 namespace {
@@ -68,9 +69,8 @@ absl::Status ProposalRouter::CheckFormatLevel() {
 }
 
 absl::Status ProposalRouter::AdmitTo(PendingProposal* pending) {
-  absl::StatusOr<WaitingPlace> place = parts_.inbox->Admit(pending->body);
-  if (place.ok()) pending->place = *std::move(place);
-  return place.status();
+  ASSIGN_OR_RETURN(pending->place, parts_.inbox->Admit(pending->body));
+  return absl::OkStatus();
 }
 
 void ProposalRouter::Route(PendingProposal proposal) {
