@@ -22,11 +22,11 @@ class ReaderLagTest : public testing::Test {
   std::string Put(const std::string& stream) {
     return node_.Put(stream, "k", "data")->sequence_number.ToString();
   }
-  std::vector<ReaderLag> Measure(const std::vector<KclLease>& leases) {
+  std::vector<ReaderLag> Measure(const std::vector<KclLease>& leases) const {
     return node_.broker.inspection().MeasureLags({{"billing", leases}});
   }
   // "STREAM LAG", with a question mark if the stream is uncertain.
-  std::vector<std::string> Lags(const std::vector<KclLease>& leases) {
+  std::vector<std::string> Lags(const std::vector<KclLease>& leases) const {
     std::vector<std::string> lags;
     for (const ReaderLag& lag : Measure(leases)) {
       lags.push_back(
