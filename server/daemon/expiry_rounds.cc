@@ -1,5 +1,6 @@
 #include "server/daemon/expiry_rounds.h"
 
+#include "server/base/api/replica_tasks.h"
 #include "storage/base/errors.h"
 #include "trireme/internal/command.pb.h"
 
@@ -51,9 +52,9 @@ void ExpiryRounds::ForgetDroppedLogs() {
     }
     if (!command.has_forget_logs()) continue;
     // After a failure, the next round finds them again.
-    node_.loop->Propose(ProposalOfCommand(group, command.SerializeAsString(),
-                                          kExpiryPeriod,
-                                          [](const ProposalOutcome&) {}));
+    Start(ProposeCommand(node_.loop, group, std::move(command),
+                         RequestContext(node_.clock, kExpiryPeriod)),
+          [](const ProposalOutcome&) {});
   }
 }
 

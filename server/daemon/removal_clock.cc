@@ -1,11 +1,10 @@
 #include "server/daemon/removal_clock.h"
 
-#include <atomic>
-#include <memory>
-#include <vector>
+#include <set>
+#include <utility>
 
-#include "storage/base/monotonic_event.h"
-#include "storage/shards/retention.h"
+#include "server/base/api/await.h"
+#include "server/base/api/replica_tasks.h"
 
 namespace trireme {
 namespace {
@@ -27,26 +26,15 @@ std::optional<ExpiryTime> RemovalClock::Confirm() const {
 }
 
 bool RemovalClock::AwaitFresh() const {
-  struct Barriers {
-    MonotonicEvent done;
-    std::atomic<uint32_t> left = 0;
-    std::atomic<bool> failed = false;
-  };
-  auto barriers = std::make_shared<Barriers>();
-  std::vector<GroupId> groups;
+  std::set<GroupId> groups;
   for (uint32_t group = 0; group < catalog_->group_count(); ++group) {
-    if (loop_->HasGroup(GroupId(group))) groups.emplace_back(group);
+    if (loop_->HasGroup(GroupId(group))) groups.emplace(group);
   }
-  barriers->left = static_cast<uint32_t>(groups.size());
-  for (const GroupId group : groups) {
-    loop_->ReadBarrier(
-        {group, kExpiryBarrierTimeout, [barriers](const absl::Status& status) {
-           if (!status.ok()) barriers->failed = true;
-           if (--barriers->left == 0) barriers->done.Set();
-         }});
-  }
-  barriers->done.WaitFor(2 * kExpiryBarrierTimeout);
-  return barriers->left == 0 && !barriers->failed;
+  const RequestContext context(&loop_->cluster_clock(), kExpiryBarrierTimeout);
+  const std::optional<absl::Status> fresh =
+      AwaitFor(PassBarriers(loop_, std::move(groups), context),
+               2 * kExpiryBarrierTimeout);
+  return fresh.has_value() && fresh->ok();
 }
 
 }  // namespace trireme

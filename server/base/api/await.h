@@ -3,10 +3,12 @@
 #define TRIREME_SERVER_BASE_API_AWAIT_H_
 
 #include <memory>
+#include <optional>
 #include <type_traits>
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/time/time.h"
 #include "server/base/api/task.h"
 #include "storage/base/monotonic_event.h"
 
@@ -32,6 +34,23 @@ Result Await(Task<Result> task) {
             Result answer) { result = std::move(answer); });
   is_done.WaitFor(absl::InfiniteDuration());
   return result;
+}
+
+// The same with a time limit, after which the result is nothing. The task then
+// continues on its own, so it must not refer to the caller's variables.
+template <typename Result>
+std::optional<Result> AwaitFor(Task<Result> task, absl::Duration timeout) {
+  struct Outcome {
+    MonotonicEvent is_done;
+    std::optional<Result> result;
+  };
+  const auto outcome = std::make_shared<Outcome>();
+  Start(std::move(task), [outcome](Result result) {
+    outcome->result = std::move(result);
+    outcome->is_done.Set();
+  });
+  if (!outcome->is_done.WaitFor(timeout)) return std::nullopt;
+  return std::move(outcome->result);
 }
 
 }  // namespace trireme

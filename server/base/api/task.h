@@ -9,6 +9,7 @@
 #define TRIREME_SERVER_BASE_API_TASK_H_
 
 #include <coroutine>
+#include <cstddef>
 #include <exception>
 #include <optional>
 #include <type_traits>
@@ -52,6 +53,10 @@ namespace task_internal {
 // the first one owns itself.
 class Frame {
  public:
+  // These allocate the whole coroutine.
+  static void* operator new(size_t bytes);
+  static void operator delete(void* frame, size_t bytes);
+
   static std::suspend_always initial_suspend() noexcept { return {}; }
   auto final_suspend() noexcept { return Ending{{}, this}; }
   void unhandled_exception() {

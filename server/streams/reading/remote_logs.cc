@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/base/api/await.h"
 #include "server/streams/reading/shard_claims.h"
 #include "storage/base/errors.h"
-#include "storage/base/monotonic_event.h"
 #include "storage/base/status_macros.h"
 #include "storage/shards/retention.h"
 
@@ -90,23 +90,11 @@ Task<absl::StatusOr<v1::NodeReply>> RemoteLogs::AskWithin(
 
 absl::StatusOr<v1::NodeReply> RemoteLogs::AskAndWait(
     const v1::NodeCall& question, absl::Duration timeout) {
-  struct Answered {
-    MonotonicEvent event;
-    absl::StatusOr<v1::NodeReply> answer =
-        absl::UnavailableError("this node is shutting down");
-  };
-  const auto answered = std::make_shared<Answered>();
-  Start(AskWithin(question, timeout),
-        [answered](absl::StatusOr<v1::NodeReply> answer) {
-          answered->answer = std::move(answer);
-          answered->event.Set();
-        });
   // Nobody answers any more when the node stops.
-  if (!answered->event.WaitFor(timeout + kPollTimeout)) {
-    return MakeError(ErrorReason::kNoLeader,
-                     "this node is shutting down; retry on another node");
-  }
-  return std::move(answered->answer);
+  auto answer = AwaitFor(AskWithin(question, timeout), timeout + kPollTimeout);
+  if (answer.has_value()) return *std::move(answer);
+  return MakeError(ErrorReason::kNoLeader,
+                   "this node is shutting down; retry on another node");
 }
 
 bool RemoteLogs::IsAheadInTime(const v1::NodeReply& answer) const {
