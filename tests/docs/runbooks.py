@@ -317,6 +317,7 @@ class Story:
         page.run(self.desk, "--check")
         for node in self.nodes:
             self.desk.run(f"scp *.deb {node.host}:")
+            page.run(node, "dpkg-deb")
             # The packages have the version that is installed already.
             page.run(node, "apt install", replace={"install": "install --reinstall"})
             page.run(self.desk, "--wait")
