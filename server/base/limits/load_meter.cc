@@ -29,6 +29,7 @@ void LoadMeter::Prune(int64_t now_ms) {
     return interest.second.last_ms < now_ms - kInterestMs;
   });
   absl::erase_if(meters_, [&](const auto& meter) {
+    mu_.AssertHeld();
     // Shards that nothing was written to for long are forgotten too.
     return !interests_.contains(meter.first.stream) ||
            meter.second.slices.back().begin_ms + kSliceMs < now_ms - kWindowMs;
