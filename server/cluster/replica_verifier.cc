@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "proto/common/text/quantity.h"
+#include "server/base/api/await.h"
 #include "server/base/api/replica_tasks.h"
 #include "storage/base/error_context.h"
 #include "storage/base/errors.h"
@@ -208,21 +209,11 @@ absl::StatusOr<std::vector<ReplicaVerifier::Reading>> ReplicaVerifier::Open(
 // going to be read, and the catalogue has all that came before.
 absl::StatusOr<ReplicaVerifier::Horizons> ReplicaVerifier::ListHorizons()
     const {
-  struct Answer {
-    MonotonicEvent given;
-    absl::Status status;
-  };
-  const auto answer = std::make_shared<Answer>();
-  Start(PassBarrier(parts_.replicas, kMetaGroup,
-                    RequestContext(parts_.clock, kBarrierTimeout)),
-        [answer](absl::Status status) {
-          answer->status = std::move(status);
-          answer->given.Set();
-        });
-  if (!answer->given.WaitFor(2 * kBarrierTimeout)) {
-    return absl::UnavailableError("this node is shutting down");
-  }
-  RETURN_IF_ERROR(answer->status);
+  const RequestContext context(parts_.clock, kBarrierTimeout);
+  RETURN_IF_ERROR(
+      AwaitFor(PassBarrier(parts_.replicas, kMetaGroup, context),
+               2 * kBarrierTimeout)
+          .value_or(absl::UnavailableError("this node is shutting down")));
   Horizons horizons_ms;
   const ExpiryTime now = parts_.clock->ExpiryNow();
   for (const auto& stream :
