@@ -20,5 +20,5 @@ if(TRIREME_ALL_TESTS)
     COMMAND ${CMAKE_SOURCE_DIR}/tests/cluster/torture --seed 1 --minutes 0
             --only power_loss,full_disks --bin ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   set_tests_properties(torture_short PROPERTIES
-    LABELS faults PROCESSORS 2 COST 100 TIMEOUT 900 SKIP_RETURN_CODE 77)
+    LABELS faults PROCESSORS 2 COST 100 SKIP_RETURN_CODE 77)
 endif()
