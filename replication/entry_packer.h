@@ -14,10 +14,10 @@
 #include <string>
 #include <vector>
 
+#include "proto/common/records/batch_compression.h"
 #include "replication/applier.h"
 #include "replication/proposal.h"
 #include "replication/workers.h"
-#include "storage/base/batch_compression.h"
 
 namespace trireme {
 

@@ -11,8 +11,8 @@ target_link_libraries(trireme_formats
   PUBLIC absl::status absl::statusor absl::strings absl::time
          absl::flat_hash_map absl::flat_hash_set absl::btree absl::int128
          absl::synchronization absl::cord absl::function_ref absl::core_headers
-         trireme_command_proto
-  PRIVATE trireme_warnings PkgConfig::ISAL PkgConfig::ZSTD OpenSSL::Crypto
+         trireme_command_proto trireme_records
+  PRIVATE trireme_warnings PkgConfig::ISAL OpenSSL::Crypto
           absl::str_format spdlog::spdlog)
 
 # The node's write-ahead log, and the state that committed entries build.

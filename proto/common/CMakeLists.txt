@@ -7,8 +7,8 @@ function(trireme_common directory)
     absl::time ${ARGN} PRIVATE trireme_warnings)
 endfunction()
 
-trireme_common(records absl::function_ref absl::int128 trireme_api_proto
-  OpenSSL::Crypto PkgConfig::ZSTD)
+trireme_common(records absl::flat_hash_map absl::function_ref absl::int128
+  trireme_api_proto OpenSSL::Crypto PkgConfig::ZSTD)
 if(TRIREME_CLIENT_ONLY)
   return()
 endif()

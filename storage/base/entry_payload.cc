@@ -157,7 +157,8 @@ bool MaybeCompress(BatchCompressor* compressor, JoinedBatch* batch) {
     if (BeginsSealed(piece.batch)) return false;
     pieces.push_back(piece.batch);
   }
-  batch->compressed = compressor->Compress(batch->shard().stream, pieces);
+  batch->compressed =
+      compressor->Compress(batch->shard().stream.value(), pieces);
   if (batch->compressed.empty()) return false;
   batch->bytes = batch->compressed.size();
   return true;

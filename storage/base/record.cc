@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "proto/common/check.h"
-#include "storage/base/batch_compression.h"
+#include "proto/common/records/batch_compression.h"
 #include "storage/base/fixed_ints.h"
 
 namespace trireme {

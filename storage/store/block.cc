@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "storage/base/batch_compression.h"
+#include "proto/common/records/batch_compression.h"
 #include "storage/base/crc32c.h"
 #include "storage/base/fixed_ints.h"
 #include "storage/base/record.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "storage/base/batch_compression.h"
+#include "proto/common/records/batch_compression.h"
 
 namespace trireme {
 namespace {

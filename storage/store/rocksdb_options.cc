@@ -9,7 +9,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "storage/base/batch_compression.h"
+#include "proto/common/records/batch_compression.h"
 #include "storage/store/block_index.h"
 #include "storage/store/block_sizes.h"
 #include "storage/store/keys.h"

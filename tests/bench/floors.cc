@@ -18,7 +18,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "proto/common/check.h"
-#include "storage/base/batch_compression.h"
+#include "proto/common/records/batch_compression.h"
 #include "storage/base/sequence_number.h"
 #include "tests/bench/load.h"
 #include "tests/bench/report.h"

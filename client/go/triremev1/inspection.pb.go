@@ -1327,7 +1327,12 @@ type SearchRecordsRequest struct {
 	// the same as then.
 	Cursor string `protobuf:"bytes,15,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	// Ends this call after scanning so many records. 0 means no limit.
-	ScanLimit     uint64 `protobuf:"varint,16,opt,name=scan_limit,json=scanLimit,proto3" json:"scan_limit,omitempty"`
+	ScanLimit uint64 `protobuf:"varint,16,opt,name=scan_limit,json=scanLimit,proto3" json:"scan_limit,omitempty"`
+	// Matches records that have a header with exactly this name.
+	HeaderName string `protobuf:"bytes,17,opt,name=header_name,json=headerName,proto3" json:"header_name,omitempty"`
+	// The value that such a header must have. Without it, the header only has to
+	// exist.
+	HeaderValue   []byte `protobuf:"bytes,18,opt,name=header_value,json=headerValue,proto3,oneof" json:"header_value,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1485,6 +1490,20 @@ func (x *SearchRecordsRequest) GetScanLimit() uint64 {
 		return x.ScanLimit
 	}
 	return 0
+}
+
+func (x *SearchRecordsRequest) GetHeaderName() string {
+	if x != nil {
+		return x.HeaderName
+	}
+	return ""
+}
+
+func (x *SearchRecordsRequest) GetHeaderValue() []byte {
+	if x != nil {
+		return x.HeaderValue
+	}
+	return nil
 }
 
 type isSearchRecordsRequest_Start interface {
@@ -1655,7 +1674,9 @@ type FoundRecord struct {
 	// The version of the record's schema, or 0.
 	SchemaVersion uint32 `protobuf:"varint,13,opt,name=schema_version,json=schemaVersion,proto3" json:"schema_version,omitempty"`
 	// Why the decoding stopped early, or empty.
-	DecodeError   string `protobuf:"bytes,14,opt,name=decode_error,json=decodeError,proto3" json:"decode_error,omitempty"`
+	DecodeError string `protobuf:"bytes,14,opt,name=decode_error,json=decodeError,proto3" json:"decode_error,omitempty"`
+	// The record's headers.
+	Headers       []*RecordHeader `protobuf:"bytes,15,rep,name=headers,proto3" json:"headers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1786,6 +1807,13 @@ func (x *FoundRecord) GetDecodeError() string {
 		return x.DecodeError
 	}
 	return ""
+}
+
+func (x *FoundRecord) GetHeaders() []*RecordHeader {
+	if x != nil {
+		return x.Headers
+	}
+	return nil
 }
 
 type SampleHotKeysRequest struct {
@@ -2230,7 +2258,7 @@ var File_trireme_v1_inspection_proto protoreflect.FileDescriptor
 const file_trireme_v1_inspection_proto_rawDesc = "" +
 	"\n" +
 	"\x1btrireme/v1/inspection.proto\x12\n" +
-	"trireme.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe5\x01\n" +
+	"trireme.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18trireme/v1/records.proto\"\xe5\x01\n" +
 	"\x1eListAccessibleResourcesRequest\x12\x1f\n" +
 	"\vstream_name\x18\x01 \x01(\tR\n" +
 	"streamName\x12'\n" +
@@ -2337,7 +2365,7 @@ const file_trireme_v1_inspection_proto_rawDesc = "" +
 	"\x15GetChannelLagResponse\x12(\n" +
 	"\rmillis_behind\x18\x01 \x01(\x03H\x00R\fmillisBehind\x88\x01\x01\x12\x19\n" +
 	"\bshard_id\x18\x02 \x01(\tR\ashardIdB\x10\n" +
-	"\x0e_millis_behind\"\xeb\x04\n" +
+	"\x0e_millis_behind\"\xc5\x05\n" +
 	"\x14SearchRecordsRequest\x12\x1f\n" +
 	"\vstream_name\x18\x01 \x01(\tR\n" +
 	"streamName\x12!\n" +
@@ -2359,10 +2387,14 @@ const file_trireme_v1_inspection_proto_rawDesc = "" +
 	"\rpreview_bytes\x18\x0e \x01(\rR\fpreviewBytes\x12\x16\n" +
 	"\x06cursor\x18\x0f \x01(\tR\x06cursor\x12\x1d\n" +
 	"\n" +
-	"scan_limit\x18\x10 \x01(\x04R\tscanLimitB\a\n" +
+	"scan_limit\x18\x10 \x01(\x04R\tscanLimit\x12\x1f\n" +
+	"\vheader_name\x18\x11 \x01(\tR\n" +
+	"headerName\x12&\n" +
+	"\fheader_value\x18\x12 \x01(\fH\x03R\vheaderValue\x88\x01\x01B\a\n" +
 	"\x05startB\x16\n" +
 	"\x14_sub_sequence_numberB\r\n" +
-	"\v_json_value\"\xe9\x02\n" +
+	"\v_json_valueB\x0f\n" +
+	"\r_header_value\"\xe9\x02\n" +
 	"\x15SearchRecordsResponse\x121\n" +
 	"\arecords\x18\x01 \x03(\v2\x17.trireme.v1.FoundRecordR\arecords\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x1a\n" +
@@ -2371,7 +2403,7 @@ const file_trireme_v1_inspection_proto_rawDesc = "" +
 	"\rscanned_bytes\x18\x05 \x01(\x04R\fscannedBytes\x12?\n" +
 	"\rscanned_until\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\fscannedUntil\x12-\n" +
 	"\x12unreadable_records\x18\a \x01(\x04R\x11unreadableRecords\x12+\n" +
-	"\x11unreadable_reason\x18\b \x01(\tR\x10unreadableReason\"\xd4\x04\n" +
+	"\x11unreadable_reason\x18\b \x01(\tR\x10unreadableReason\"\x88\x05\n" +
 	"\vFoundRecord\x12\x19\n" +
 	"\bshard_id\x18\x01 \x01(\tR\ashardId\x12'\n" +
 	"\x0fsequence_number\x18\x02 \x01(\tR\x0esequenceNumber\x123\n" +
@@ -2389,7 +2421,8 @@ const file_trireme_v1_inspection_proto_rawDesc = "" +
 	"\vschema_name\x18\f \x01(\tR\n" +
 	"schemaName\x12%\n" +
 	"\x0eschema_version\x18\r \x01(\rR\rschemaVersion\x12!\n" +
-	"\fdecode_error\x18\x0e \x01(\tR\vdecodeErrorB\x16\n" +
+	"\fdecode_error\x18\x0e \x01(\tR\vdecodeError\x122\n" +
+	"\aheaders\x18\x0f \x03(\v2\x18.trireme.v1.RecordHeaderR\aheadersB\x16\n" +
 	"\x14_sub_sequence_numberB\n" +
 	"\n" +
 	"\b_decoded\"T\n" +
@@ -2487,6 +2520,7 @@ var file_trireme_v1_inspection_proto_goTypes = []any{
 	(*RejectedRecordPreview)(nil),           // 24: trireme.v1.RejectedRecordPreview
 	nil,                                     // 25: trireme.v1.GetReaderLagResponse.ShardsEntry
 	(*timestamppb.Timestamp)(nil),           // 26: google.protobuf.Timestamp
+	(*RecordHeader)(nil),                    // 27: trireme.v1.RecordHeader
 }
 var file_trireme_v1_inspection_proto_depIdxs = []int32{
 	3,  // 0: trireme.v1.ListAccessibleResourcesResponse.streams:type_name -> trireme.v1.AccessibleStream
@@ -2510,29 +2544,30 @@ var file_trireme_v1_inspection_proto_depIdxs = []int32{
 	18, // 18: trireme.v1.SearchRecordsResponse.records:type_name -> trireme.v1.FoundRecord
 	26, // 19: trireme.v1.SearchRecordsResponse.scanned_until:type_name -> google.protobuf.Timestamp
 	26, // 20: trireme.v1.FoundRecord.approximate_arrival_timestamp:type_name -> google.protobuf.Timestamp
-	21, // 21: trireme.v1.SampleHotKeysResponse.keys:type_name -> trireme.v1.HotKey
-	24, // 22: trireme.v1.ReadRejectedRecordsResponse.records:type_name -> trireme.v1.RejectedRecordPreview
-	26, // 23: trireme.v1.RejectedRecordPreview.approximate_arrival_timestamp:type_name -> google.protobuf.Timestamp
-	7,  // 24: trireme.v1.GetReaderLagResponse.ShardsEntry.value:type_name -> trireme.v1.Series
-	1,  // 25: trireme.v1.Inspection.ListAccessibleResources:input_type -> trireme.v1.ListAccessibleResourcesRequest
-	8,  // 26: trireme.v1.Inspection.GetStreamMetrics:input_type -> trireme.v1.GetStreamMetricsRequest
-	11, // 27: trireme.v1.Inspection.GetReaderLag:input_type -> trireme.v1.GetReaderLagRequest
-	14, // 28: trireme.v1.Inspection.GetChannelLag:input_type -> trireme.v1.GetChannelLagRequest
-	16, // 29: trireme.v1.Inspection.SearchRecords:input_type -> trireme.v1.SearchRecordsRequest
-	19, // 30: trireme.v1.Inspection.SampleHotKeys:input_type -> trireme.v1.SampleHotKeysRequest
-	22, // 31: trireme.v1.Inspection.ReadRejectedRecords:input_type -> trireme.v1.ReadRejectedRecordsRequest
-	2,  // 32: trireme.v1.Inspection.ListAccessibleResources:output_type -> trireme.v1.ListAccessibleResourcesResponse
-	9,  // 33: trireme.v1.Inspection.GetStreamMetrics:output_type -> trireme.v1.GetStreamMetricsResponse
-	12, // 34: trireme.v1.Inspection.GetReaderLag:output_type -> trireme.v1.GetReaderLagResponse
-	15, // 35: trireme.v1.Inspection.GetChannelLag:output_type -> trireme.v1.GetChannelLagResponse
-	17, // 36: trireme.v1.Inspection.SearchRecords:output_type -> trireme.v1.SearchRecordsResponse
-	20, // 37: trireme.v1.Inspection.SampleHotKeys:output_type -> trireme.v1.SampleHotKeysResponse
-	23, // 38: trireme.v1.Inspection.ReadRejectedRecords:output_type -> trireme.v1.ReadRejectedRecordsResponse
-	32, // [32:39] is the sub-list for method output_type
-	25, // [25:32] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	27, // 21: trireme.v1.FoundRecord.headers:type_name -> trireme.v1.RecordHeader
+	21, // 22: trireme.v1.SampleHotKeysResponse.keys:type_name -> trireme.v1.HotKey
+	24, // 23: trireme.v1.ReadRejectedRecordsResponse.records:type_name -> trireme.v1.RejectedRecordPreview
+	26, // 24: trireme.v1.RejectedRecordPreview.approximate_arrival_timestamp:type_name -> google.protobuf.Timestamp
+	7,  // 25: trireme.v1.GetReaderLagResponse.ShardsEntry.value:type_name -> trireme.v1.Series
+	1,  // 26: trireme.v1.Inspection.ListAccessibleResources:input_type -> trireme.v1.ListAccessibleResourcesRequest
+	8,  // 27: trireme.v1.Inspection.GetStreamMetrics:input_type -> trireme.v1.GetStreamMetricsRequest
+	11, // 28: trireme.v1.Inspection.GetReaderLag:input_type -> trireme.v1.GetReaderLagRequest
+	14, // 29: trireme.v1.Inspection.GetChannelLag:input_type -> trireme.v1.GetChannelLagRequest
+	16, // 30: trireme.v1.Inspection.SearchRecords:input_type -> trireme.v1.SearchRecordsRequest
+	19, // 31: trireme.v1.Inspection.SampleHotKeys:input_type -> trireme.v1.SampleHotKeysRequest
+	22, // 32: trireme.v1.Inspection.ReadRejectedRecords:input_type -> trireme.v1.ReadRejectedRecordsRequest
+	2,  // 33: trireme.v1.Inspection.ListAccessibleResources:output_type -> trireme.v1.ListAccessibleResourcesResponse
+	9,  // 34: trireme.v1.Inspection.GetStreamMetrics:output_type -> trireme.v1.GetStreamMetricsResponse
+	12, // 35: trireme.v1.Inspection.GetReaderLag:output_type -> trireme.v1.GetReaderLagResponse
+	15, // 36: trireme.v1.Inspection.GetChannelLag:output_type -> trireme.v1.GetChannelLagResponse
+	17, // 37: trireme.v1.Inspection.SearchRecords:output_type -> trireme.v1.SearchRecordsResponse
+	20, // 38: trireme.v1.Inspection.SampleHotKeys:output_type -> trireme.v1.SampleHotKeysResponse
+	23, // 39: trireme.v1.Inspection.ReadRejectedRecords:output_type -> trireme.v1.ReadRejectedRecordsResponse
+	33, // [33:40] is the sub-list for method output_type
+	26, // [26:33] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_trireme_v1_inspection_proto_init() }
@@ -2540,6 +2575,7 @@ func file_trireme_v1_inspection_proto_init() {
 	if File_trireme_v1_inspection_proto != nil {
 		return
 	}
+	file_trireme_v1_records_proto_init()
 	file_trireme_v1_inspection_proto_msgTypes[2].OneofWrappers = []any{}
 	file_trireme_v1_inspection_proto_msgTypes[3].OneofWrappers = []any{}
 	file_trireme_v1_inspection_proto_msgTypes[5].OneofWrappers = []any{}

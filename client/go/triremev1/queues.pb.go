@@ -1045,7 +1045,9 @@ type QueueRecord struct {
 	// When the record was first received.
 	FirstReceiveTimestamp *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=first_receive_timestamp,json=firstReceiveTimestamp,proto3" json:"first_receive_timestamp,omitempty"`
 	// How often the record has been received, including this time.
-	ReceiveCount  uint32 `protobuf:"varint,7,opt,name=receive_count,json=receiveCount,proto3" json:"receive_count,omitempty"`
+	ReceiveCount uint32 `protobuf:"varint,7,opt,name=receive_count,json=receiveCount,proto3" json:"receive_count,omitempty"`
+	// The record's headers.
+	Headers       []*RecordHeader `protobuf:"bytes,8,rep,name=headers,proto3" json:"headers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1127,6 +1129,13 @@ func (x *QueueRecord) GetReceiveCount() uint32 {
 		return x.ReceiveCount
 	}
 	return 0
+}
+
+func (x *QueueRecord) GetHeaders() []*RecordHeader {
+	if x != nil {
+		return x.Headers
+	}
+	return nil
 }
 
 type SettleQueueRecordsRequest struct {
@@ -1307,7 +1316,7 @@ var File_trireme_v1_queues_proto protoreflect.FileDescriptor
 const file_trireme_v1_queues_proto_rawDesc = "" +
 	"\n" +
 	"\x17trireme/v1/queues.proto\x12\n" +
-	"trireme.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xda\x03\n" +
+	"trireme.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18trireme/v1/records.proto\"\xda\x03\n" +
 	"\x05Queue\x12\x1d\n" +
 	"\n" +
 	"queue_name\x18\x01 \x01(\tR\tqueueName\x12\x1b\n" +
@@ -1389,7 +1398,7 @@ const file_trireme_v1_queues_proto_rawDesc = "" +
 	"\x1b_visibility_timeout_seconds\"}\n" +
 	"\x1bReceiveQueueRecordsResponse\x121\n" +
 	"\arecords\x18\x01 \x03(\v2\x17.trireme.v1.QueueRecordR\arecords\x12+\n" +
-	"\x11replication_group\x18\x02 \x01(\rR\x10replicationGroup\"\xef\x02\n" +
+	"\x11replication_group\x18\x02 \x01(\rR\x10replicationGroup\"\xa3\x03\n" +
 	"\vQueueRecord\x12%\n" +
 	"\x0ereceipt_handle\x18\x01 \x01(\tR\rreceiptHandle\x12'\n" +
 	"\x0fsequence_number\x18\x02 \x01(\tR\x0esequenceNumber\x12#\n" +
@@ -1397,7 +1406,8 @@ const file_trireme_v1_queues_proto_rawDesc = "" +
 	"\x04data\x18\x04 \x01(\fR\x04data\x12^\n" +
 	"\x1dapproximate_arrival_timestamp\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x1bapproximateArrivalTimestamp\x12R\n" +
 	"\x17first_receive_timestamp\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\x15firstReceiveTimestamp\x12#\n" +
-	"\rreceive_count\x18\a \x01(\rR\freceiveCount\"\x98\x01\n" +
+	"\rreceive_count\x18\a \x01(\rR\freceiveCount\x122\n" +
+	"\aheaders\x18\b \x03(\v2\x18.trireme.v1.RecordHeaderR\aheaders\"\x98\x01\n" +
 	"\x19SettleQueueRecordsRequest\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12'\n" +
 	"\x0freceipt_handles\x18\x02 \x03(\tR\x0ereceiptHandles\x12<\n" +
@@ -1462,6 +1472,7 @@ var file_trireme_v1_queues_proto_goTypes = []any{
 	(*FailedReceipt)(nil),               // 19: trireme.v1.FailedReceipt
 	nil,                                 // 20: trireme.v1.CreateQueueRequest.TagsEntry
 	(*timestamppb.Timestamp)(nil),       // 21: google.protobuf.Timestamp
+	(*RecordHeader)(nil),                // 22: trireme.v1.RecordHeader
 }
 var file_trireme_v1_queues_proto_depIdxs = []int32{
 	0,  // 0: trireme.v1.Queue.queue_status:type_name -> trireme.v1.Queue.Status
@@ -1478,36 +1489,37 @@ var file_trireme_v1_queues_proto_depIdxs = []int32{
 	16, // 11: trireme.v1.ReceiveQueueRecordsResponse.records:type_name -> trireme.v1.QueueRecord
 	21, // 12: trireme.v1.QueueRecord.approximate_arrival_timestamp:type_name -> google.protobuf.Timestamp
 	21, // 13: trireme.v1.QueueRecord.first_receive_timestamp:type_name -> google.protobuf.Timestamp
-	19, // 14: trireme.v1.SettleQueueRecordsResponse.failed:type_name -> trireme.v1.FailedReceipt
-	3,  // 15: trireme.v1.Queues.CreateQueue:input_type -> trireme.v1.CreateQueueRequest
-	5,  // 16: trireme.v1.Queues.UpdateQueue:input_type -> trireme.v1.UpdateQueueRequest
-	7,  // 17: trireme.v1.Queues.DeleteQueue:input_type -> trireme.v1.DeleteQueueRequest
-	9,  // 18: trireme.v1.Queues.DescribeQueue:input_type -> trireme.v1.DescribeQueueRequest
-	12, // 19: trireme.v1.Queues.ListQueues:input_type -> trireme.v1.ListQueuesRequest
-	14, // 20: trireme.v1.Queues.ReceiveQueueRecords:input_type -> trireme.v1.ReceiveQueueRecordsRequest
-	17, // 21: trireme.v1.Queues.AcknowledgeQueueRecords:input_type -> trireme.v1.SettleQueueRecordsRequest
-	17, // 22: trireme.v1.Queues.UpdateQueueRecordsVisibility:input_type -> trireme.v1.SettleQueueRecordsRequest
-	14, // 23: trireme.v1.Queues.ReceiveDeadLetterQueueRecords:input_type -> trireme.v1.ReceiveQueueRecordsRequest
-	17, // 24: trireme.v1.Queues.AcknowledgeDeadLetterQueueRecords:input_type -> trireme.v1.SettleQueueRecordsRequest
-	17, // 25: trireme.v1.Queues.UpdateDeadLetterQueueRecordsVisibility:input_type -> trireme.v1.SettleQueueRecordsRequest
-	17, // 26: trireme.v1.Queues.RestoreDeadLetterQueueRecords:input_type -> trireme.v1.SettleQueueRecordsRequest
-	4,  // 27: trireme.v1.Queues.CreateQueue:output_type -> trireme.v1.CreateQueueResponse
-	6,  // 28: trireme.v1.Queues.UpdateQueue:output_type -> trireme.v1.UpdateQueueResponse
-	8,  // 29: trireme.v1.Queues.DeleteQueue:output_type -> trireme.v1.DeleteQueueResponse
-	10, // 30: trireme.v1.Queues.DescribeQueue:output_type -> trireme.v1.DescribeQueueResponse
-	13, // 31: trireme.v1.Queues.ListQueues:output_type -> trireme.v1.ListQueuesResponse
-	15, // 32: trireme.v1.Queues.ReceiveQueueRecords:output_type -> trireme.v1.ReceiveQueueRecordsResponse
-	18, // 33: trireme.v1.Queues.AcknowledgeQueueRecords:output_type -> trireme.v1.SettleQueueRecordsResponse
-	18, // 34: trireme.v1.Queues.UpdateQueueRecordsVisibility:output_type -> trireme.v1.SettleQueueRecordsResponse
-	15, // 35: trireme.v1.Queues.ReceiveDeadLetterQueueRecords:output_type -> trireme.v1.ReceiveQueueRecordsResponse
-	18, // 36: trireme.v1.Queues.AcknowledgeDeadLetterQueueRecords:output_type -> trireme.v1.SettleQueueRecordsResponse
-	18, // 37: trireme.v1.Queues.UpdateDeadLetterQueueRecordsVisibility:output_type -> trireme.v1.SettleQueueRecordsResponse
-	18, // 38: trireme.v1.Queues.RestoreDeadLetterQueueRecords:output_type -> trireme.v1.SettleQueueRecordsResponse
-	27, // [27:39] is the sub-list for method output_type
-	15, // [15:27] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	22, // 14: trireme.v1.QueueRecord.headers:type_name -> trireme.v1.RecordHeader
+	19, // 15: trireme.v1.SettleQueueRecordsResponse.failed:type_name -> trireme.v1.FailedReceipt
+	3,  // 16: trireme.v1.Queues.CreateQueue:input_type -> trireme.v1.CreateQueueRequest
+	5,  // 17: trireme.v1.Queues.UpdateQueue:input_type -> trireme.v1.UpdateQueueRequest
+	7,  // 18: trireme.v1.Queues.DeleteQueue:input_type -> trireme.v1.DeleteQueueRequest
+	9,  // 19: trireme.v1.Queues.DescribeQueue:input_type -> trireme.v1.DescribeQueueRequest
+	12, // 20: trireme.v1.Queues.ListQueues:input_type -> trireme.v1.ListQueuesRequest
+	14, // 21: trireme.v1.Queues.ReceiveQueueRecords:input_type -> trireme.v1.ReceiveQueueRecordsRequest
+	17, // 22: trireme.v1.Queues.AcknowledgeQueueRecords:input_type -> trireme.v1.SettleQueueRecordsRequest
+	17, // 23: trireme.v1.Queues.UpdateQueueRecordsVisibility:input_type -> trireme.v1.SettleQueueRecordsRequest
+	14, // 24: trireme.v1.Queues.ReceiveDeadLetterQueueRecords:input_type -> trireme.v1.ReceiveQueueRecordsRequest
+	17, // 25: trireme.v1.Queues.AcknowledgeDeadLetterQueueRecords:input_type -> trireme.v1.SettleQueueRecordsRequest
+	17, // 26: trireme.v1.Queues.UpdateDeadLetterQueueRecordsVisibility:input_type -> trireme.v1.SettleQueueRecordsRequest
+	17, // 27: trireme.v1.Queues.RestoreDeadLetterQueueRecords:input_type -> trireme.v1.SettleQueueRecordsRequest
+	4,  // 28: trireme.v1.Queues.CreateQueue:output_type -> trireme.v1.CreateQueueResponse
+	6,  // 29: trireme.v1.Queues.UpdateQueue:output_type -> trireme.v1.UpdateQueueResponse
+	8,  // 30: trireme.v1.Queues.DeleteQueue:output_type -> trireme.v1.DeleteQueueResponse
+	10, // 31: trireme.v1.Queues.DescribeQueue:output_type -> trireme.v1.DescribeQueueResponse
+	13, // 32: trireme.v1.Queues.ListQueues:output_type -> trireme.v1.ListQueuesResponse
+	15, // 33: trireme.v1.Queues.ReceiveQueueRecords:output_type -> trireme.v1.ReceiveQueueRecordsResponse
+	18, // 34: trireme.v1.Queues.AcknowledgeQueueRecords:output_type -> trireme.v1.SettleQueueRecordsResponse
+	18, // 35: trireme.v1.Queues.UpdateQueueRecordsVisibility:output_type -> trireme.v1.SettleQueueRecordsResponse
+	15, // 36: trireme.v1.Queues.ReceiveDeadLetterQueueRecords:output_type -> trireme.v1.ReceiveQueueRecordsResponse
+	18, // 37: trireme.v1.Queues.AcknowledgeDeadLetterQueueRecords:output_type -> trireme.v1.SettleQueueRecordsResponse
+	18, // 38: trireme.v1.Queues.UpdateDeadLetterQueueRecordsVisibility:output_type -> trireme.v1.SettleQueueRecordsResponse
+	18, // 39: trireme.v1.Queues.RestoreDeadLetterQueueRecords:output_type -> trireme.v1.SettleQueueRecordsResponse
+	28, // [28:40] is the sub-list for method output_type
+	16, // [16:28] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_trireme_v1_queues_proto_init() }
@@ -1515,6 +1527,7 @@ func file_trireme_v1_queues_proto_init() {
 	if File_trireme_v1_queues_proto != nil {
 		return
 	}
+	file_trireme_v1_records_proto_init()
 	file_trireme_v1_queues_proto_msgTypes[1].OneofWrappers = []any{}
 	file_trireme_v1_queues_proto_msgTypes[3].OneofWrappers = []any{}
 	file_trireme_v1_queues_proto_msgTypes[12].OneofWrappers = []any{}

@@ -27,6 +27,56 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// How [encoded records](docs/guides/grpc.md#encoded-records) are compressed.
+type Compression int32
+
+const (
+	// They are not compressed.
+	Compression_COMPRESSION_NONE Compression = 0
+	// They are one zstd frame, whose header has their size. It needs no
+	// dictionary, and its window is at most 32 MiB.
+	Compression_COMPRESSION_ZSTD Compression = 1
+)
+
+// Enum value maps for Compression.
+var (
+	Compression_name = map[int32]string{
+		0: "COMPRESSION_NONE",
+		1: "COMPRESSION_ZSTD",
+	}
+	Compression_value = map[string]int32{
+		"COMPRESSION_NONE": 0,
+		"COMPRESSION_ZSTD": 1,
+	}
+)
+
+func (x Compression) Enum() *Compression {
+	p := new(Compression)
+	*p = x
+	return p
+}
+
+func (x Compression) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Compression) Descriptor() protoreflect.EnumDescriptor {
+	return file_trireme_v1_records_proto_enumTypes[0].Descriptor()
+}
+
+func (Compression) Type() protoreflect.EnumType {
+	return &file_trireme_v1_records_proto_enumTypes[0]
+}
+
+func (x Compression) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Compression.Descriptor instead.
+func (Compression) EnumDescriptor() ([]byte, []int) {
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{0}
+}
+
 // Where reading starts.
 type ShardIteratorType int32
 
@@ -77,11 +127,11 @@ func (x ShardIteratorType) String() string {
 }
 
 func (ShardIteratorType) Descriptor() protoreflect.EnumDescriptor {
-	return file_trireme_v1_records_proto_enumTypes[0].Descriptor()
+	return file_trireme_v1_records_proto_enumTypes[1].Descriptor()
 }
 
 func (ShardIteratorType) Type() protoreflect.EnumType {
-	return &file_trireme_v1_records_proto_enumTypes[0]
+	return &file_trireme_v1_records_proto_enumTypes[1]
 }
 
 func (x ShardIteratorType) Number() protoreflect.EnumNumber {
@@ -90,7 +140,7 @@ func (x ShardIteratorType) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ShardIteratorType.Descriptor instead.
 func (ShardIteratorType) EnumDescriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{0}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{1}
 }
 
 // A stored record.
@@ -106,7 +156,9 @@ type Record struct {
 	// `AUTO`.
 	PartitionKey string `protobuf:"bytes,3,opt,name=partition_key,json=partitionKey,proto3" json:"partition_key,omitempty"`
 	// The payload, as it was put.
-	Data          []byte `protobuf:"bytes,4,opt,name=data,proto3" json:"data,omitempty"`
+	Data []byte `protobuf:"bytes,4,opt,name=data,proto3" json:"data,omitempty"`
+	// The headers, in the order in which they were put.
+	Headers       []*RecordHeader `protobuf:"bytes,5,rep,name=headers,proto3" json:"headers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -169,6 +221,154 @@ func (x *Record) GetData() []byte {
 	return nil
 }
 
+func (x *Record) GetHeaders() []*RecordHeader {
+	if x != nil {
+		return x.Headers
+	}
+	return nil
+}
+
+// Metadata that is stored with a record. A record has up to 100 headers, and
+// names may repeat. Each counts as its name, its value and 4 bytes, toward the
+// record's size and toward a limit of 32 KiB. AWS clients do not see headers.
+type RecordHeader struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// 1 to 256 bytes.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// It may be empty.
+	Value         []byte `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordHeader) Reset() {
+	*x = RecordHeader{}
+	mi := &file_trireme_v1_records_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordHeader) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordHeader) ProtoMessage() {}
+
+func (x *RecordHeader) ProtoReflect() protoreflect.Message {
+	mi := &file_trireme_v1_records_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordHeader.ProtoReflect.Descriptor instead.
+func (*RecordHeader) Descriptor() ([]byte, []int) {
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *RecordHeader) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RecordHeader) GetValue() []byte {
+	if x != nil {
+		return x.Value
+	}
+	return nil
+}
+
+// Consecutive records of one shard, in the form in which they are stored.
+type RecordBlock struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The first record's sequence number. Each following record's is larger by
+	// 2^80.
+	FirstSequenceNumber string `protobuf:"bytes,1,opt,name=first_sequence_number,json=firstSequenceNumber,proto3" json:"first_sequence_number,omitempty"`
+	// The arrival time of all its records, in Unix milliseconds.
+	ArrivalMs int64 `protobuf:"varint,2,opt,name=arrival_ms,json=arrivalMs,proto3" json:"arrival_ms,omitempty"`
+	// The number of records, which is at least 1.
+	RecordCount uint32 `protobuf:"varint,3,opt,name=record_count,json=recordCount,proto3" json:"record_count,omitempty"`
+	// The compression of `encoded_records`.
+	Compression Compression `protobuf:"varint,4,opt,name=compression,proto3,enum=trireme.v1.Compression" json:"compression,omitempty"`
+	// The [encoded records](docs/guides/grpc.md#encoded-records). Without
+	// compression, they have at most 11 MiB.
+	EncodedRecords []byte `protobuf:"bytes,5,opt,name=encoded_records,json=encodedRecords,proto3" json:"encoded_records,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *RecordBlock) Reset() {
+	*x = RecordBlock{}
+	mi := &file_trireme_v1_records_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordBlock) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordBlock) ProtoMessage() {}
+
+func (x *RecordBlock) ProtoReflect() protoreflect.Message {
+	mi := &file_trireme_v1_records_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordBlock.ProtoReflect.Descriptor instead.
+func (*RecordBlock) Descriptor() ([]byte, []int) {
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *RecordBlock) GetFirstSequenceNumber() string {
+	if x != nil {
+		return x.FirstSequenceNumber
+	}
+	return ""
+}
+
+func (x *RecordBlock) GetArrivalMs() int64 {
+	if x != nil {
+		return x.ArrivalMs
+	}
+	return 0
+}
+
+func (x *RecordBlock) GetRecordCount() uint32 {
+	if x != nil {
+		return x.RecordCount
+	}
+	return 0
+}
+
+func (x *RecordBlock) GetCompression() Compression {
+	if x != nil {
+		return x.Compression
+	}
+	return Compression_COMPRESSION_NONE
+}
+
+func (x *RecordBlock) GetEncodedRecords() []byte {
+	if x != nil {
+		return x.EncodedRecords
+	}
+	return nil
+}
+
 // Identifies a producer whose numbered records are written
 // [exactly once](docs/guides/producing.md#exactly-once), across retries,
 // failovers and reshards. A shard remembers an idle producer for 24 hours, or
@@ -202,7 +402,7 @@ type Producer struct {
 
 func (x *Producer) Reset() {
 	*x = Producer{}
-	mi := &file_trireme_v1_records_proto_msgTypes[1]
+	mi := &file_trireme_v1_records_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -214,7 +414,7 @@ func (x *Producer) String() string {
 func (*Producer) ProtoMessage() {}
 
 func (x *Producer) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[1]
+	mi := &file_trireme_v1_records_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -227,7 +427,7 @@ func (x *Producer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Producer.ProtoReflect.Descriptor instead.
 func (*Producer) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{1}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Producer) GetProducerId() string {
@@ -291,7 +491,7 @@ type ReleaseProducerRequest struct {
 
 func (x *ReleaseProducerRequest) Reset() {
 	*x = ReleaseProducerRequest{}
-	mi := &file_trireme_v1_records_proto_msgTypes[2]
+	mi := &file_trireme_v1_records_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -303,7 +503,7 @@ func (x *ReleaseProducerRequest) String() string {
 func (*ReleaseProducerRequest) ProtoMessage() {}
 
 func (x *ReleaseProducerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[2]
+	mi := &file_trireme_v1_records_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -316,7 +516,7 @@ func (x *ReleaseProducerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseProducerRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseProducerRequest) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{2}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ReleaseProducerRequest) GetStreamName() string {
@@ -362,7 +562,7 @@ type ReleaseProducerResponse struct {
 
 func (x *ReleaseProducerResponse) Reset() {
 	*x = ReleaseProducerResponse{}
-	mi := &file_trireme_v1_records_proto_msgTypes[3]
+	mi := &file_trireme_v1_records_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -374,7 +574,7 @@ func (x *ReleaseProducerResponse) String() string {
 func (*ReleaseProducerResponse) ProtoMessage() {}
 
 func (x *ReleaseProducerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[3]
+	mi := &file_trireme_v1_records_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -387,7 +587,7 @@ func (x *ReleaseProducerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseProducerResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseProducerResponse) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{3}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{5}
 }
 
 type PutRecordRequest struct {
@@ -396,8 +596,8 @@ type PutRecordRequest struct {
 	StreamName string `protobuf:"bytes,1,opt,name=stream_name,json=streamName,proto3" json:"stream_name,omitempty"`
 	// The stream's ARN, instead of its name. If you give both, they must agree.
 	StreamArn string `protobuf:"bytes,2,opt,name=stream_arn,json=streamArn,proto3" json:"stream_arn,omitempty"`
-	// The payload, which may be empty. Together with the partition key, it can
-	// have 1 MiB, or the stream's maximum record size.
+	// The payload, which may be empty. Together with the partition key and the
+	// headers, it can have 1 MiB, or the stream's maximum record size.
 	Data []byte `protobuf:"bytes,3,opt,name=data,proto3" json:"data,omitempty"`
 	// 1 to 256 characters. The MD5 hash of their UTF-8 bytes selects the shard.
 	// If the stream's record distribution is `AUTO`, the key is optional and is
@@ -427,14 +627,16 @@ type PutRecordRequest struct {
 	// Unless the shard has it, or it is below `oldest_number`, this record gets
 	// `OutOfOrderProducerNumberException`, and so do the request's later records
 	// for that shard.
-	AfterNumber   uint64 `protobuf:"varint,11,opt,name=after_number,json=afterNumber,proto3" json:"after_number,omitempty"`
+	AfterNumber uint64 `protobuf:"varint,11,opt,name=after_number,json=afterNumber,proto3" json:"after_number,omitempty"`
+	// The record's headers.
+	Headers       []*RecordHeader `protobuf:"bytes,12,rep,name=headers,proto3" json:"headers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PutRecordRequest) Reset() {
 	*x = PutRecordRequest{}
-	mi := &file_trireme_v1_records_proto_msgTypes[4]
+	mi := &file_trireme_v1_records_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -446,7 +648,7 @@ func (x *PutRecordRequest) String() string {
 func (*PutRecordRequest) ProtoMessage() {}
 
 func (x *PutRecordRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[4]
+	mi := &file_trireme_v1_records_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -459,7 +661,7 @@ func (x *PutRecordRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutRecordRequest.ProtoReflect.Descriptor instead.
 func (*PutRecordRequest) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{4}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *PutRecordRequest) GetStreamName() string {
@@ -539,6 +741,13 @@ func (x *PutRecordRequest) GetAfterNumber() uint64 {
 	return 0
 }
 
+func (x *PutRecordRequest) GetHeaders() []*RecordHeader {
+	if x != nil {
+		return x.Headers
+	}
+	return nil
+}
+
 type PutRecordResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The shard that has the record.
@@ -558,7 +767,7 @@ type PutRecordResponse struct {
 
 func (x *PutRecordResponse) Reset() {
 	*x = PutRecordResponse{}
-	mi := &file_trireme_v1_records_proto_msgTypes[5]
+	mi := &file_trireme_v1_records_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -570,7 +779,7 @@ func (x *PutRecordResponse) String() string {
 func (*PutRecordResponse) ProtoMessage() {}
 
 func (x *PutRecordResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[5]
+	mi := &file_trireme_v1_records_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -583,7 +792,7 @@ func (x *PutRecordResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutRecordResponse.ProtoReflect.Descriptor instead.
 func (*PutRecordResponse) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{5}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *PutRecordResponse) GetShardId() string {
@@ -644,7 +853,7 @@ type PutRecordsRequest struct {
 
 func (x *PutRecordsRequest) Reset() {
 	*x = PutRecordsRequest{}
-	mi := &file_trireme_v1_records_proto_msgTypes[6]
+	mi := &file_trireme_v1_records_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -656,7 +865,7 @@ func (x *PutRecordsRequest) String() string {
 func (*PutRecordsRequest) ProtoMessage() {}
 
 func (x *PutRecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[6]
+	mi := &file_trireme_v1_records_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -669,7 +878,7 @@ func (x *PutRecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutRecordsRequest.ProtoReflect.Descriptor instead.
 func (*PutRecordsRequest) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{6}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PutRecordsRequest) GetStreamName() string {
@@ -730,7 +939,8 @@ func (x *PutRecordsRequest) GetBatchesStreamId() string {
 
 // Records whose partition keys all belong to one shard. If that shard has been
 // closed, or the stream has been recreated, each record goes to the shard that
-// its key belongs to now.
+// its key belongs to now. It has either `encoded_records`, or the four fields
+// for keys and data.
 type RecordBatch struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The shard's ID.
@@ -752,14 +962,23 @@ type RecordBatch struct {
 	// The shard's `range_digest`, or 0 for no check. A new or restored cluster
 	// can have another range under the same stream ID and shard ID. Such a shard
 	// then counts as closed.
-	RangeDigest   uint64 `protobuf:"fixed64,8,opt,name=range_digest,json=rangeDigest,proto3" json:"range_digest,omitempty"`
+	RangeDigest uint64 `protobuf:"fixed64,8,opt,name=range_digest,json=rangeDigest,proto3" json:"range_digest,omitempty"`
+	// The [encoded records](docs/guides/grpc.md#encoded-records), which the node
+	// checks and then stores as they are. Use them if the response headers of
+	// PutRecordsStream include `trireme-encoded-records`.
+	EncodedRecords []byte `protobuf:"bytes,9,opt,name=encoded_records,json=encodedRecords,proto3" json:"encoded_records,omitempty"`
+	// The number of records in `encoded_records`.
+	RecordCount uint32 `protobuf:"varint,10,opt,name=record_count,json=recordCount,proto3" json:"record_count,omitempty"`
+	// The compression of `encoded_records`. Leave less than 8 KiB uncompressed,
+	// so that the node can compress it together with other records.
+	Compression   Compression `protobuf:"varint,11,opt,name=compression,proto3,enum=trireme.v1.Compression" json:"compression,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RecordBatch) Reset() {
 	*x = RecordBatch{}
-	mi := &file_trireme_v1_records_proto_msgTypes[7]
+	mi := &file_trireme_v1_records_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -771,7 +990,7 @@ func (x *RecordBatch) String() string {
 func (*RecordBatch) ProtoMessage() {}
 
 func (x *RecordBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[7]
+	mi := &file_trireme_v1_records_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -784,7 +1003,7 @@ func (x *RecordBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBatch.ProtoReflect.Descriptor instead.
 func (*RecordBatch) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{7}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RecordBatch) GetShardId() string {
@@ -843,6 +1062,27 @@ func (x *RecordBatch) GetRangeDigest() uint64 {
 	return 0
 }
 
+func (x *RecordBatch) GetEncodedRecords() []byte {
+	if x != nil {
+		return x.EncodedRecords
+	}
+	return nil
+}
+
+func (x *RecordBatch) GetRecordCount() uint32 {
+	if x != nil {
+		return x.RecordCount
+	}
+	return 0
+}
+
+func (x *RecordBatch) GetCompression() Compression {
+	if x != nil {
+		return x.Compression
+	}
+	return Compression_COMPRESSION_NONE
+}
+
 // One record of a PutRecords request.
 type PutRecordsEntry struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -860,14 +1100,16 @@ type PutRecordsEntry struct {
 	// shard. Use it for aggregated records.
 	ShardId string `protobuf:"bytes,6,opt,name=shard_id,json=shardId,proto3" json:"shard_id,omitempty"`
 	// That shard's `range_digest`, as in [RecordBatch].
-	RangeDigest   uint64 `protobuf:"fixed64,7,opt,name=range_digest,json=rangeDigest,proto3" json:"range_digest,omitempty"`
+	RangeDigest uint64 `protobuf:"fixed64,7,opt,name=range_digest,json=rangeDigest,proto3" json:"range_digest,omitempty"`
+	// The record's headers.
+	Headers       []*RecordHeader `protobuf:"bytes,8,rep,name=headers,proto3" json:"headers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PutRecordsEntry) Reset() {
 	*x = PutRecordsEntry{}
-	mi := &file_trireme_v1_records_proto_msgTypes[8]
+	mi := &file_trireme_v1_records_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -879,7 +1121,7 @@ func (x *PutRecordsEntry) String() string {
 func (*PutRecordsEntry) ProtoMessage() {}
 
 func (x *PutRecordsEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[8]
+	mi := &file_trireme_v1_records_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -892,7 +1134,7 @@ func (x *PutRecordsEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutRecordsEntry.ProtoReflect.Descriptor instead.
 func (*PutRecordsEntry) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{8}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PutRecordsEntry) GetData() []byte {
@@ -944,6 +1186,13 @@ func (x *PutRecordsEntry) GetRangeDigest() uint64 {
 	return 0
 }
 
+func (x *PutRecordsEntry) GetHeaders() []*RecordHeader {
+	if x != nil {
+		return x.Headers
+	}
+	return nil
+}
+
 type PutRecordsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One result for each of the request's `records`, in the same order.
@@ -960,7 +1209,7 @@ type PutRecordsResponse struct {
 
 func (x *PutRecordsResponse) Reset() {
 	*x = PutRecordsResponse{}
-	mi := &file_trireme_v1_records_proto_msgTypes[9]
+	mi := &file_trireme_v1_records_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -972,7 +1221,7 @@ func (x *PutRecordsResponse) String() string {
 func (*PutRecordsResponse) ProtoMessage() {}
 
 func (x *PutRecordsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[9]
+	mi := &file_trireme_v1_records_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -985,7 +1234,7 @@ func (x *PutRecordsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutRecordsResponse.ProtoReflect.Descriptor instead.
 func (*PutRecordsResponse) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{9}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PutRecordsResponse) GetRecords() []*PutRecordsResult {
@@ -1033,7 +1282,7 @@ type RecordBatchResult struct {
 
 func (x *RecordBatchResult) Reset() {
 	*x = RecordBatchResult{}
-	mi := &file_trireme_v1_records_proto_msgTypes[10]
+	mi := &file_trireme_v1_records_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1045,7 +1294,7 @@ func (x *RecordBatchResult) String() string {
 func (*RecordBatchResult) ProtoMessage() {}
 
 func (x *RecordBatchResult) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[10]
+	mi := &file_trireme_v1_records_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1058,7 +1307,7 @@ func (x *RecordBatchResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBatchResult.ProtoReflect.Descriptor instead.
 func (*RecordBatchResult) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{10}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RecordBatchResult) GetShardId() string {
@@ -1107,7 +1356,7 @@ type PutRecordsResult struct {
 
 func (x *PutRecordsResult) Reset() {
 	*x = PutRecordsResult{}
-	mi := &file_trireme_v1_records_proto_msgTypes[11]
+	mi := &file_trireme_v1_records_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1119,7 +1368,7 @@ func (x *PutRecordsResult) String() string {
 func (*PutRecordsResult) ProtoMessage() {}
 
 func (x *PutRecordsResult) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[11]
+	mi := &file_trireme_v1_records_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1132,7 +1381,7 @@ func (x *PutRecordsResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutRecordsResult.ProtoReflect.Descriptor instead.
 func (*PutRecordsResult) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{11}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PutRecordsResult) GetShardId() string {
@@ -1210,7 +1459,7 @@ type GetShardIteratorRequest struct {
 
 func (x *GetShardIteratorRequest) Reset() {
 	*x = GetShardIteratorRequest{}
-	mi := &file_trireme_v1_records_proto_msgTypes[12]
+	mi := &file_trireme_v1_records_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1222,7 +1471,7 @@ func (x *GetShardIteratorRequest) String() string {
 func (*GetShardIteratorRequest) ProtoMessage() {}
 
 func (x *GetShardIteratorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[12]
+	mi := &file_trireme_v1_records_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1235,7 +1484,7 @@ func (x *GetShardIteratorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetShardIteratorRequest.ProtoReflect.Descriptor instead.
 func (*GetShardIteratorRequest) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{12}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *GetShardIteratorRequest) GetStreamName() string {
@@ -1312,7 +1561,7 @@ type GetShardIteratorResponse struct {
 
 func (x *GetShardIteratorResponse) Reset() {
 	*x = GetShardIteratorResponse{}
-	mi := &file_trireme_v1_records_proto_msgTypes[13]
+	mi := &file_trireme_v1_records_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1324,7 +1573,7 @@ func (x *GetShardIteratorResponse) String() string {
 func (*GetShardIteratorResponse) ProtoMessage() {}
 
 func (x *GetShardIteratorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[13]
+	mi := &file_trireme_v1_records_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1337,7 +1586,7 @@ func (x *GetShardIteratorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetShardIteratorResponse.ProtoReflect.Descriptor instead.
 func (*GetShardIteratorResponse) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{13}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GetShardIteratorResponse) GetShardIterator() string {
@@ -1366,14 +1615,18 @@ type GetRecordsRequest struct {
 	BytesMax int32 `protobuf:"varint,6,opt,name=bytes_max,json=bytesMax,proto3" json:"bytes_max,omitempty"`
 	// Asks for `log_time`. The call then waits for a replicated write, so do not
 	// set it for every read.
-	WithLogTime   bool `protobuf:"varint,7,opt,name=with_log_time,json=withLogTime,proto3" json:"with_log_time,omitempty"`
+	WithLogTime bool `protobuf:"varint,7,opt,name=with_log_time,json=withLogTime,proto3" json:"with_log_time,omitempty"`
+	// Lets the node respond with `blocks` instead of `records`, which takes far
+	// less CPU time. `limit` and `bytes_max` count the records without
+	// compression.
+	AcceptsBlocks bool `protobuf:"varint,8,opt,name=accepts_blocks,json=acceptsBlocks,proto3" json:"accepts_blocks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetRecordsRequest) Reset() {
 	*x = GetRecordsRequest{}
-	mi := &file_trireme_v1_records_proto_msgTypes[14]
+	mi := &file_trireme_v1_records_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1385,7 +1638,7 @@ func (x *GetRecordsRequest) String() string {
 func (*GetRecordsRequest) ProtoMessage() {}
 
 func (x *GetRecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[14]
+	mi := &file_trireme_v1_records_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1398,7 +1651,7 @@ func (x *GetRecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRecordsRequest.ProtoReflect.Descriptor instead.
 func (*GetRecordsRequest) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{14}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *GetRecordsRequest) GetShardIterator() string {
@@ -1450,6 +1703,13 @@ func (x *GetRecordsRequest) GetWithLogTime() bool {
 	return false
 }
 
+func (x *GetRecordsRequest) GetAcceptsBlocks() bool {
+	if x != nil {
+		return x.AcceptsBlocks
+	}
+	return false
+}
+
 type GetRecordsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The records, oldest first. It can be empty although the shard has more.
@@ -1472,14 +1732,16 @@ type GetRecordsResponse struct {
 	// Every record with an earlier arrival time was readable when this call read
 	// the shard, so a reader that has caught up can close a time window. It is
 	// the Unix epoch while the shard moves.
-	LogTime       *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=log_time,json=logTime,proto3" json:"log_time,omitempty"`
+	LogTime *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=log_time,json=logTime,proto3" json:"log_time,omitempty"`
+	// With `accepts_blocks`, the records are either here or in `records`.
+	Blocks        []*RecordBlock `protobuf:"bytes,8,rep,name=blocks,proto3" json:"blocks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetRecordsResponse) Reset() {
 	*x = GetRecordsResponse{}
-	mi := &file_trireme_v1_records_proto_msgTypes[15]
+	mi := &file_trireme_v1_records_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1491,7 +1753,7 @@ func (x *GetRecordsResponse) String() string {
 func (*GetRecordsResponse) ProtoMessage() {}
 
 func (x *GetRecordsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[15]
+	mi := &file_trireme_v1_records_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1504,7 +1766,7 @@ func (x *GetRecordsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRecordsResponse.ProtoReflect.Descriptor instead.
 func (*GetRecordsResponse) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{15}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *GetRecordsResponse) GetRecords() []*Record {
@@ -1556,6 +1818,13 @@ func (x *GetRecordsResponse) GetLogTime() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *GetRecordsResponse) GetBlocks() []*RecordBlock {
+	if x != nil {
+		return x.Blocks
+	}
+	return nil
+}
+
 // The hash keys that belong to a shard.
 type HashKeyRange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1569,7 +1838,7 @@ type HashKeyRange struct {
 
 func (x *HashKeyRange) Reset() {
 	*x = HashKeyRange{}
-	mi := &file_trireme_v1_records_proto_msgTypes[16]
+	mi := &file_trireme_v1_records_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1581,7 +1850,7 @@ func (x *HashKeyRange) String() string {
 func (*HashKeyRange) ProtoMessage() {}
 
 func (x *HashKeyRange) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[16]
+	mi := &file_trireme_v1_records_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1594,7 +1863,7 @@ func (x *HashKeyRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HashKeyRange.ProtoReflect.Descriptor instead.
 func (*HashKeyRange) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{16}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *HashKeyRange) GetStartingHashKey() string {
@@ -1627,7 +1896,7 @@ type ChildShard struct {
 
 func (x *ChildShard) Reset() {
 	*x = ChildShard{}
-	mi := &file_trireme_v1_records_proto_msgTypes[17]
+	mi := &file_trireme_v1_records_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1639,7 +1908,7 @@ func (x *ChildShard) String() string {
 func (*ChildShard) ProtoMessage() {}
 
 func (x *ChildShard) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[17]
+	mi := &file_trireme_v1_records_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1652,7 +1921,7 @@ func (x *ChildShard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildShard.ProtoReflect.Descriptor instead.
 func (*ChildShard) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{17}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ChildShard) GetShardId() string {
@@ -1694,7 +1963,7 @@ type StartingPosition struct {
 
 func (x *StartingPosition) Reset() {
 	*x = StartingPosition{}
-	mi := &file_trireme_v1_records_proto_msgTypes[18]
+	mi := &file_trireme_v1_records_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1706,7 +1975,7 @@ func (x *StartingPosition) String() string {
 func (*StartingPosition) ProtoMessage() {}
 
 func (x *StartingPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[18]
+	mi := &file_trireme_v1_records_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1719,7 +1988,7 @@ func (x *StartingPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartingPosition.ProtoReflect.Descriptor instead.
 func (*StartingPosition) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{18}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *StartingPosition) GetType() ShardIteratorType {
@@ -1772,14 +2041,17 @@ type SubscribeToShardRequest struct {
 	DryRun bool `protobuf:"varint,7,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	// The minimum time between events, up to 5,000. A higher value gives fewer
 	// and larger events.
-	GatherMs      int32 `protobuf:"varint,8,opt,name=gather_ms,json=gatherMs,proto3" json:"gather_ms,omitempty"`
+	GatherMs int32 `protobuf:"varint,8,opt,name=gather_ms,json=gatherMs,proto3" json:"gather_ms,omitempty"`
+	// Lets the node send `blocks` instead of `records`, which takes far less CPU
+	// time.
+	AcceptsBlocks bool `protobuf:"varint,9,opt,name=accepts_blocks,json=acceptsBlocks,proto3" json:"accepts_blocks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SubscribeToShardRequest) Reset() {
 	*x = SubscribeToShardRequest{}
-	mi := &file_trireme_v1_records_proto_msgTypes[19]
+	mi := &file_trireme_v1_records_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1791,7 +2063,7 @@ func (x *SubscribeToShardRequest) String() string {
 func (*SubscribeToShardRequest) ProtoMessage() {}
 
 func (x *SubscribeToShardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[19]
+	mi := &file_trireme_v1_records_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1804,7 +2076,7 @@ func (x *SubscribeToShardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribeToShardRequest.ProtoReflect.Descriptor instead.
 func (*SubscribeToShardRequest) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{19}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SubscribeToShardRequest) GetStreamName() string {
@@ -1863,6 +2135,13 @@ func (x *SubscribeToShardRequest) GetGatherMs() int32 {
 	return 0
 }
 
+func (x *SubscribeToShardRequest) GetAcceptsBlocks() bool {
+	if x != nil {
+		return x.AcceptsBlocks
+	}
+	return false
+}
+
 // One event of a subscription.
 type SubscribeToShardEvent struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1882,13 +2161,16 @@ type SubscribeToShardEvent struct {
 	// trimmed](docs/guides/consuming.md#expired-records), so reading continued
 	// with the oldest remaining one.
 	SkippedExpiredRecords bool `protobuf:"varint,5,opt,name=skipped_expired_records,json=skippedExpiredRecords,proto3" json:"skipped_expired_records,omitempty"`
-	unknownFields         protoimpl.UnknownFields
-	sizeCache             protoimpl.SizeCache
+	// With `accepts_blocks`, the records of an event are either here or in
+	// `records`.
+	Blocks        []*RecordBlock `protobuf:"bytes,8,rep,name=blocks,proto3" json:"blocks,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SubscribeToShardEvent) Reset() {
 	*x = SubscribeToShardEvent{}
-	mi := &file_trireme_v1_records_proto_msgTypes[20]
+	mi := &file_trireme_v1_records_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1900,7 +2182,7 @@ func (x *SubscribeToShardEvent) String() string {
 func (*SubscribeToShardEvent) ProtoMessage() {}
 
 func (x *SubscribeToShardEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[20]
+	mi := &file_trireme_v1_records_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1913,7 +2195,7 @@ func (x *SubscribeToShardEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribeToShardEvent.ProtoReflect.Descriptor instead.
 func (*SubscribeToShardEvent) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{20}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SubscribeToShardEvent) GetRecords() []*Record {
@@ -1951,17 +2233,35 @@ func (x *SubscribeToShardEvent) GetSkippedExpiredRecords() bool {
 	return false
 }
 
+func (x *SubscribeToShardEvent) GetBlocks() []*RecordBlock {
+	if x != nil {
+		return x.Blocks
+	}
+	return nil
+}
+
 var File_trireme_v1_records_proto protoreflect.FileDescriptor
 
 const file_trireme_v1_records_proto_rawDesc = "" +
 	"\n" +
 	"\x18trireme/v1/records.proto\x12\n" +
-	"trireme.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xca\x01\n" +
+	"trireme.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xfe\x01\n" +
 	"\x06Record\x12'\n" +
 	"\x0fsequence_number\x18\x01 \x01(\tR\x0esequenceNumber\x12^\n" +
 	"\x1dapproximate_arrival_timestamp\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x1bapproximateArrivalTimestamp\x12#\n" +
 	"\rpartition_key\x18\x03 \x01(\tR\fpartitionKey\x12\x12\n" +
-	"\x04data\x18\x04 \x01(\fR\x04data\"\xe5\x01\n" +
+	"\x04data\x18\x04 \x01(\fR\x04data\x122\n" +
+	"\aheaders\x18\x05 \x03(\v2\x18.trireme.v1.RecordHeaderR\aheaders\"8\n" +
+	"\fRecordHeader\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value\"\xe7\x01\n" +
+	"\vRecordBlock\x122\n" +
+	"\x15first_sequence_number\x18\x01 \x01(\tR\x13firstSequenceNumber\x12\x1d\n" +
+	"\n" +
+	"arrival_ms\x18\x02 \x01(\x03R\tarrivalMs\x12!\n" +
+	"\frecord_count\x18\x03 \x01(\rR\vrecordCount\x129\n" +
+	"\vcompression\x18\x04 \x01(\x0e2\x17.trireme.v1.CompressionR\vcompression\x12'\n" +
+	"\x0fencoded_records\x18\x05 \x01(\fR\x0eencodedRecords\"\xe5\x01\n" +
 	"\bProducer\x12\x1f\n" +
 	"\vproducer_id\x18\x01 \x01(\tR\n" +
 	"producerId\x12\x14\n" +
@@ -1979,7 +2279,7 @@ const file_trireme_v1_records_proto_rawDesc = "" +
 	"\vproducer_id\x18\x04 \x01(\tR\n" +
 	"producerId\x12\x14\n" +
 	"\x05epoch\x18\x05 \x01(\x04R\x05epoch\"\x19\n" +
-	"\x17ReleaseProducerResponse\"\x9b\x03\n" +
+	"\x17ReleaseProducerResponse\"\xcf\x03\n" +
 	"\x10PutRecordRequest\x12\x1f\n" +
 	"\vstream_name\x18\x01 \x01(\tR\n" +
 	"streamName\x12\x1d\n" +
@@ -1994,7 +2294,8 @@ const file_trireme_v1_records_proto_rawDesc = "" +
 	"\bproducer\x18\t \x01(\v2\x14.trireme.v1.ProducerR\bproducer\x12\x16\n" +
 	"\x06number\x18\n" +
 	" \x01(\x04R\x06number\x12!\n" +
-	"\fafter_number\x18\v \x01(\x04R\vafterNumber\"\x9e\x01\n" +
+	"\fafter_number\x18\v \x01(\x04R\vafterNumber\x122\n" +
+	"\aheaders\x18\f \x03(\v2\x18.trireme.v1.RecordHeaderR\aheaders\"\x9e\x01\n" +
 	"\x11PutRecordResponse\x12\x19\n" +
 	"\bshard_id\x18\x01 \x01(\tR\ashardId\x12'\n" +
 	"\x0fsequence_number\x18\x02 \x01(\tR\x0esequenceNumber\x12\x1c\n" +
@@ -2010,7 +2311,7 @@ const file_trireme_v1_records_proto_rawDesc = "" +
 	"\adry_run\x18\x05 \x01(\bR\x06dryRun\x120\n" +
 	"\bproducer\x18\x06 \x01(\v2\x14.trireme.v1.ProducerR\bproducer\x121\n" +
 	"\abatches\x18\a \x03(\v2\x17.trireme.v1.RecordBatchR\abatches\x12*\n" +
-	"\x11batches_stream_id\x18\b \x01(\tR\x0fbatchesStreamId\"\x92\x02\n" +
+	"\x11batches_stream_id\x18\b \x01(\tR\x0fbatchesStreamId\"\x99\x03\n" +
 	"\vRecordBatch\x12\x19\n" +
 	"\bshard_id\x18\x01 \x01(\tR\ashardId\x12%\n" +
 	"\x0epartition_keys\x18\x02 \x01(\tR\rpartitionKeys\x12.\n" +
@@ -2020,7 +2321,11 @@ const file_trireme_v1_records_proto_rawDesc = "" +
 	"data_bytes\x18\x05 \x03(\rR\tdataBytes\x12\x18\n" +
 	"\anumbers\x18\x06 \x03(\x04R\anumbers\x12!\n" +
 	"\fafter_number\x18\a \x01(\x04R\vafterNumber\x12!\n" +
-	"\frange_digest\x18\b \x01(\x06R\vrangeDigest\"\xef\x01\n" +
+	"\frange_digest\x18\b \x01(\x06R\vrangeDigest\x12'\n" +
+	"\x0fencoded_records\x18\t \x01(\fR\x0eencodedRecords\x12!\n" +
+	"\frecord_count\x18\n" +
+	" \x01(\rR\vrecordCount\x129\n" +
+	"\vcompression\x18\v \x01(\x0e2\x17.trireme.v1.CompressionR\vcompression\"\xa3\x02\n" +
 	"\x0fPutRecordsEntry\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\x12#\n" +
 	"\rpartition_key\x18\x02 \x01(\tR\fpartitionKey\x12*\n" +
@@ -2028,7 +2333,8 @@ const file_trireme_v1_records_proto_rawDesc = "" +
 	"\x06number\x18\x04 \x01(\x04R\x06number\x12!\n" +
 	"\fafter_number\x18\x05 \x01(\x04R\vafterNumber\x12\x19\n" +
 	"\bshard_id\x18\x06 \x01(\tR\ashardId\x12!\n" +
-	"\frange_digest\x18\a \x01(\x06R\vrangeDigest\"\xdc\x01\n" +
+	"\frange_digest\x18\a \x01(\x06R\vrangeDigest\x122\n" +
+	"\aheaders\x18\b \x03(\v2\x18.trireme.v1.RecordHeaderR\aheaders\"\xdc\x01\n" +
 	"\x12PutRecordsResponse\x126\n" +
 	"\arecords\x18\x01 \x03(\v2\x1c.trireme.v1.PutRecordsResultR\arecords\x12.\n" +
 	"\x13failed_record_count\x18\x02 \x01(\x05R\x11failedRecordCount\x127\n" +
@@ -2059,7 +2365,7 @@ const file_trireme_v1_records_proto_rawDesc = "" +
 	"\adry_run\x18\b \x01(\bR\x06dryRun\x12#\n" +
 	"\ris_checkpoint\x18\t \x01(\bR\fisCheckpoint\"A\n" +
 	"\x18GetShardIteratorResponse\x12%\n" +
-	"\x0eshard_iterator\x18\x01 \x01(\tR\rshardIterator\"\xe6\x01\n" +
+	"\x0eshard_iterator\x18\x01 \x01(\tR\rshardIterator\"\x8d\x02\n" +
 	"\x11GetRecordsRequest\x12%\n" +
 	"\x0eshard_iterator\x18\x01 \x01(\tR\rshardIterator\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\x05R\x05limit\x12\x1d\n" +
@@ -2068,7 +2374,8 @@ const file_trireme_v1_records_proto_rawDesc = "" +
 	"\tstream_id\x18\x04 \x01(\tR\bstreamId\x12\x17\n" +
 	"\adry_run\x18\x05 \x01(\bR\x06dryRun\x12\x1b\n" +
 	"\tbytes_max\x18\x06 \x01(\x05R\bbytesMax\x12\"\n" +
-	"\rwith_log_time\x18\a \x01(\bR\vwithLogTime\"\x90\x03\n" +
+	"\rwith_log_time\x18\a \x01(\bR\vwithLogTime\x12%\n" +
+	"\x0eaccepts_blocks\x18\b \x01(\bR\racceptsBlocks\"\xc1\x03\n" +
 	"\x12GetRecordsResponse\x12,\n" +
 	"\arecords\x18\x01 \x03(\v2\x12.trireme.v1.RecordR\arecords\x12.\n" +
 	"\x13next_shard_iterator\x18\x02 \x01(\tR\x11nextShardIterator\x120\n" +
@@ -2076,7 +2383,8 @@ const file_trireme_v1_records_proto_rawDesc = "" +
 	"\fchild_shards\x18\x04 \x03(\v2\x16.trireme.v1.ChildShardR\vchildShards\x126\n" +
 	"\x17skipped_expired_records\x18\x05 \x01(\bR\x15skippedExpiredRecords\x12@\n" +
 	"\x1ccontinuation_sequence_number\x18\x06 \x01(\tR\x1acontinuationSequenceNumber\x125\n" +
-	"\blog_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\alogTime\"b\n" +
+	"\blog_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\alogTime\x12/\n" +
+	"\x06blocks\x18\b \x03(\v2\x17.trireme.v1.RecordBlockR\x06blocks\"b\n" +
 	"\fHashKeyRange\x12*\n" +
 	"\x11starting_hash_key\x18\x01 \x01(\tR\x0fstartingHashKey\x12&\n" +
 	"\x0fending_hash_key\x18\x02 \x01(\tR\rendingHashKey\"\x8c\x01\n" +
@@ -2089,7 +2397,7 @@ const file_trireme_v1_records_proto_rawDesc = "" +
 	"\x04type\x18\x01 \x01(\x0e2\x1d.trireme.v1.ShardIteratorTypeR\x04type\x12'\n" +
 	"\x0fsequence_number\x18\x02 \x01(\tR\x0esequenceNumber\x128\n" +
 	"\ttimestamp\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\ttimestamp\x12#\n" +
-	"\ris_checkpoint\x18\x04 \x01(\bR\fisCheckpoint\"\xb5\x02\n" +
+	"\ris_checkpoint\x18\x04 \x01(\bR\fisCheckpoint\"\xdc\x02\n" +
 	"\x17SubscribeToShardRequest\x12\x1f\n" +
 	"\vstream_name\x18\x01 \x01(\tR\n" +
 	"streamName\x12\x1d\n" +
@@ -2100,13 +2408,18 @@ const file_trireme_v1_records_proto_rawDesc = "" +
 	"\fconsumer_arn\x18\x05 \x01(\tR\vconsumerArn\x12\x1b\n" +
 	"\tstream_id\x18\x06 \x01(\tR\bstreamId\x12\x17\n" +
 	"\adry_run\x18\a \x01(\bR\x06dryRun\x12\x1b\n" +
-	"\tgather_ms\x18\b \x01(\x05R\bgatherMs\"\xac\x02\n" +
+	"\tgather_ms\x18\b \x01(\x05R\bgatherMs\x12%\n" +
+	"\x0eaccepts_blocks\x18\t \x01(\bR\racceptsBlocks\"\xdd\x02\n" +
 	"\x15SubscribeToShardEvent\x12,\n" +
 	"\arecords\x18\x01 \x03(\v2\x12.trireme.v1.RecordR\arecords\x12@\n" +
 	"\x1ccontinuation_sequence_number\x18\x02 \x01(\tR\x1acontinuationSequenceNumber\x120\n" +
 	"\x14millis_behind_latest\x18\x03 \x01(\x03R\x12millisBehindLatest\x129\n" +
 	"\fchild_shards\x18\x04 \x03(\v2\x16.trireme.v1.ChildShardR\vchildShards\x126\n" +
-	"\x17skipped_expired_records\x18\x05 \x01(\bR\x15skippedExpiredRecords*\x9b\x01\n" +
+	"\x17skipped_expired_records\x18\x05 \x01(\bR\x15skippedExpiredRecords\x12/\n" +
+	"\x06blocks\x18\b \x03(\v2\x17.trireme.v1.RecordBlockR\x06blocks*9\n" +
+	"\vCompression\x12\x14\n" +
+	"\x10COMPRESSION_NONE\x10\x00\x12\x14\n" +
+	"\x10COMPRESSION_ZSTD\x10\x01*\x9b\x01\n" +
 	"\x11ShardIteratorType\x12#\n" +
 	"\x1fSHARD_ITERATOR_TYPE_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12AT_SEQUENCE_NUMBER\x10\x01\x12\x19\n" +
@@ -2139,72 +2452,82 @@ func file_trireme_v1_records_proto_rawDescGZIP() []byte {
 	return file_trireme_v1_records_proto_rawDescData
 }
 
-var file_trireme_v1_records_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_trireme_v1_records_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_trireme_v1_records_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_trireme_v1_records_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_trireme_v1_records_proto_goTypes = []any{
-	(ShardIteratorType)(0),           // 0: trireme.v1.ShardIteratorType
-	(*Record)(nil),                   // 1: trireme.v1.Record
-	(*Producer)(nil),                 // 2: trireme.v1.Producer
-	(*ReleaseProducerRequest)(nil),   // 3: trireme.v1.ReleaseProducerRequest
-	(*ReleaseProducerResponse)(nil),  // 4: trireme.v1.ReleaseProducerResponse
-	(*PutRecordRequest)(nil),         // 5: trireme.v1.PutRecordRequest
-	(*PutRecordResponse)(nil),        // 6: trireme.v1.PutRecordResponse
-	(*PutRecordsRequest)(nil),        // 7: trireme.v1.PutRecordsRequest
-	(*RecordBatch)(nil),              // 8: trireme.v1.RecordBatch
-	(*PutRecordsEntry)(nil),          // 9: trireme.v1.PutRecordsEntry
-	(*PutRecordsResponse)(nil),       // 10: trireme.v1.PutRecordsResponse
-	(*RecordBatchResult)(nil),        // 11: trireme.v1.RecordBatchResult
-	(*PutRecordsResult)(nil),         // 12: trireme.v1.PutRecordsResult
-	(*GetShardIteratorRequest)(nil),  // 13: trireme.v1.GetShardIteratorRequest
-	(*GetShardIteratorResponse)(nil), // 14: trireme.v1.GetShardIteratorResponse
-	(*GetRecordsRequest)(nil),        // 15: trireme.v1.GetRecordsRequest
-	(*GetRecordsResponse)(nil),       // 16: trireme.v1.GetRecordsResponse
-	(*HashKeyRange)(nil),             // 17: trireme.v1.HashKeyRange
-	(*ChildShard)(nil),               // 18: trireme.v1.ChildShard
-	(*StartingPosition)(nil),         // 19: trireme.v1.StartingPosition
-	(*SubscribeToShardRequest)(nil),  // 20: trireme.v1.SubscribeToShardRequest
-	(*SubscribeToShardEvent)(nil),    // 21: trireme.v1.SubscribeToShardEvent
-	(*timestamppb.Timestamp)(nil),    // 22: google.protobuf.Timestamp
+	(Compression)(0),                 // 0: trireme.v1.Compression
+	(ShardIteratorType)(0),           // 1: trireme.v1.ShardIteratorType
+	(*Record)(nil),                   // 2: trireme.v1.Record
+	(*RecordHeader)(nil),             // 3: trireme.v1.RecordHeader
+	(*RecordBlock)(nil),              // 4: trireme.v1.RecordBlock
+	(*Producer)(nil),                 // 5: trireme.v1.Producer
+	(*ReleaseProducerRequest)(nil),   // 6: trireme.v1.ReleaseProducerRequest
+	(*ReleaseProducerResponse)(nil),  // 7: trireme.v1.ReleaseProducerResponse
+	(*PutRecordRequest)(nil),         // 8: trireme.v1.PutRecordRequest
+	(*PutRecordResponse)(nil),        // 9: trireme.v1.PutRecordResponse
+	(*PutRecordsRequest)(nil),        // 10: trireme.v1.PutRecordsRequest
+	(*RecordBatch)(nil),              // 11: trireme.v1.RecordBatch
+	(*PutRecordsEntry)(nil),          // 12: trireme.v1.PutRecordsEntry
+	(*PutRecordsResponse)(nil),       // 13: trireme.v1.PutRecordsResponse
+	(*RecordBatchResult)(nil),        // 14: trireme.v1.RecordBatchResult
+	(*PutRecordsResult)(nil),         // 15: trireme.v1.PutRecordsResult
+	(*GetShardIteratorRequest)(nil),  // 16: trireme.v1.GetShardIteratorRequest
+	(*GetShardIteratorResponse)(nil), // 17: trireme.v1.GetShardIteratorResponse
+	(*GetRecordsRequest)(nil),        // 18: trireme.v1.GetRecordsRequest
+	(*GetRecordsResponse)(nil),       // 19: trireme.v1.GetRecordsResponse
+	(*HashKeyRange)(nil),             // 20: trireme.v1.HashKeyRange
+	(*ChildShard)(nil),               // 21: trireme.v1.ChildShard
+	(*StartingPosition)(nil),         // 22: trireme.v1.StartingPosition
+	(*SubscribeToShardRequest)(nil),  // 23: trireme.v1.SubscribeToShardRequest
+	(*SubscribeToShardEvent)(nil),    // 24: trireme.v1.SubscribeToShardEvent
+	(*timestamppb.Timestamp)(nil),    // 25: google.protobuf.Timestamp
 }
 var file_trireme_v1_records_proto_depIdxs = []int32{
-	22, // 0: trireme.v1.Record.approximate_arrival_timestamp:type_name -> google.protobuf.Timestamp
-	2,  // 1: trireme.v1.PutRecordRequest.producer:type_name -> trireme.v1.Producer
-	9,  // 2: trireme.v1.PutRecordsRequest.records:type_name -> trireme.v1.PutRecordsEntry
-	2,  // 3: trireme.v1.PutRecordsRequest.producer:type_name -> trireme.v1.Producer
-	8,  // 4: trireme.v1.PutRecordsRequest.batches:type_name -> trireme.v1.RecordBatch
-	12, // 5: trireme.v1.PutRecordsResponse.records:type_name -> trireme.v1.PutRecordsResult
-	11, // 6: trireme.v1.PutRecordsResponse.batches:type_name -> trireme.v1.RecordBatchResult
-	12, // 7: trireme.v1.RecordBatchResult.records:type_name -> trireme.v1.PutRecordsResult
-	0,  // 8: trireme.v1.GetShardIteratorRequest.shard_iterator_type:type_name -> trireme.v1.ShardIteratorType
-	22, // 9: trireme.v1.GetShardIteratorRequest.timestamp:type_name -> google.protobuf.Timestamp
-	1,  // 10: trireme.v1.GetRecordsResponse.records:type_name -> trireme.v1.Record
-	18, // 11: trireme.v1.GetRecordsResponse.child_shards:type_name -> trireme.v1.ChildShard
-	22, // 12: trireme.v1.GetRecordsResponse.log_time:type_name -> google.protobuf.Timestamp
-	17, // 13: trireme.v1.ChildShard.hash_key_range:type_name -> trireme.v1.HashKeyRange
-	0,  // 14: trireme.v1.StartingPosition.type:type_name -> trireme.v1.ShardIteratorType
-	22, // 15: trireme.v1.StartingPosition.timestamp:type_name -> google.protobuf.Timestamp
-	19, // 16: trireme.v1.SubscribeToShardRequest.starting_position:type_name -> trireme.v1.StartingPosition
-	1,  // 17: trireme.v1.SubscribeToShardEvent.records:type_name -> trireme.v1.Record
-	18, // 18: trireme.v1.SubscribeToShardEvent.child_shards:type_name -> trireme.v1.ChildShard
-	5,  // 19: trireme.v1.Records.PutRecord:input_type -> trireme.v1.PutRecordRequest
-	7,  // 20: trireme.v1.Records.PutRecords:input_type -> trireme.v1.PutRecordsRequest
-	7,  // 21: trireme.v1.Records.PutRecordsStream:input_type -> trireme.v1.PutRecordsRequest
-	3,  // 22: trireme.v1.Records.ReleaseProducer:input_type -> trireme.v1.ReleaseProducerRequest
-	13, // 23: trireme.v1.Records.GetShardIterator:input_type -> trireme.v1.GetShardIteratorRequest
-	15, // 24: trireme.v1.Records.GetRecords:input_type -> trireme.v1.GetRecordsRequest
-	20, // 25: trireme.v1.Records.SubscribeToShard:input_type -> trireme.v1.SubscribeToShardRequest
-	6,  // 26: trireme.v1.Records.PutRecord:output_type -> trireme.v1.PutRecordResponse
-	10, // 27: trireme.v1.Records.PutRecords:output_type -> trireme.v1.PutRecordsResponse
-	10, // 28: trireme.v1.Records.PutRecordsStream:output_type -> trireme.v1.PutRecordsResponse
-	4,  // 29: trireme.v1.Records.ReleaseProducer:output_type -> trireme.v1.ReleaseProducerResponse
-	14, // 30: trireme.v1.Records.GetShardIterator:output_type -> trireme.v1.GetShardIteratorResponse
-	16, // 31: trireme.v1.Records.GetRecords:output_type -> trireme.v1.GetRecordsResponse
-	21, // 32: trireme.v1.Records.SubscribeToShard:output_type -> trireme.v1.SubscribeToShardEvent
-	26, // [26:33] is the sub-list for method output_type
-	19, // [19:26] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	25, // 0: trireme.v1.Record.approximate_arrival_timestamp:type_name -> google.protobuf.Timestamp
+	3,  // 1: trireme.v1.Record.headers:type_name -> trireme.v1.RecordHeader
+	0,  // 2: trireme.v1.RecordBlock.compression:type_name -> trireme.v1.Compression
+	5,  // 3: trireme.v1.PutRecordRequest.producer:type_name -> trireme.v1.Producer
+	3,  // 4: trireme.v1.PutRecordRequest.headers:type_name -> trireme.v1.RecordHeader
+	12, // 5: trireme.v1.PutRecordsRequest.records:type_name -> trireme.v1.PutRecordsEntry
+	5,  // 6: trireme.v1.PutRecordsRequest.producer:type_name -> trireme.v1.Producer
+	11, // 7: trireme.v1.PutRecordsRequest.batches:type_name -> trireme.v1.RecordBatch
+	0,  // 8: trireme.v1.RecordBatch.compression:type_name -> trireme.v1.Compression
+	3,  // 9: trireme.v1.PutRecordsEntry.headers:type_name -> trireme.v1.RecordHeader
+	15, // 10: trireme.v1.PutRecordsResponse.records:type_name -> trireme.v1.PutRecordsResult
+	14, // 11: trireme.v1.PutRecordsResponse.batches:type_name -> trireme.v1.RecordBatchResult
+	15, // 12: trireme.v1.RecordBatchResult.records:type_name -> trireme.v1.PutRecordsResult
+	1,  // 13: trireme.v1.GetShardIteratorRequest.shard_iterator_type:type_name -> trireme.v1.ShardIteratorType
+	25, // 14: trireme.v1.GetShardIteratorRequest.timestamp:type_name -> google.protobuf.Timestamp
+	2,  // 15: trireme.v1.GetRecordsResponse.records:type_name -> trireme.v1.Record
+	21, // 16: trireme.v1.GetRecordsResponse.child_shards:type_name -> trireme.v1.ChildShard
+	25, // 17: trireme.v1.GetRecordsResponse.log_time:type_name -> google.protobuf.Timestamp
+	4,  // 18: trireme.v1.GetRecordsResponse.blocks:type_name -> trireme.v1.RecordBlock
+	20, // 19: trireme.v1.ChildShard.hash_key_range:type_name -> trireme.v1.HashKeyRange
+	1,  // 20: trireme.v1.StartingPosition.type:type_name -> trireme.v1.ShardIteratorType
+	25, // 21: trireme.v1.StartingPosition.timestamp:type_name -> google.protobuf.Timestamp
+	22, // 22: trireme.v1.SubscribeToShardRequest.starting_position:type_name -> trireme.v1.StartingPosition
+	2,  // 23: trireme.v1.SubscribeToShardEvent.records:type_name -> trireme.v1.Record
+	21, // 24: trireme.v1.SubscribeToShardEvent.child_shards:type_name -> trireme.v1.ChildShard
+	4,  // 25: trireme.v1.SubscribeToShardEvent.blocks:type_name -> trireme.v1.RecordBlock
+	8,  // 26: trireme.v1.Records.PutRecord:input_type -> trireme.v1.PutRecordRequest
+	10, // 27: trireme.v1.Records.PutRecords:input_type -> trireme.v1.PutRecordsRequest
+	10, // 28: trireme.v1.Records.PutRecordsStream:input_type -> trireme.v1.PutRecordsRequest
+	6,  // 29: trireme.v1.Records.ReleaseProducer:input_type -> trireme.v1.ReleaseProducerRequest
+	16, // 30: trireme.v1.Records.GetShardIterator:input_type -> trireme.v1.GetShardIteratorRequest
+	18, // 31: trireme.v1.Records.GetRecords:input_type -> trireme.v1.GetRecordsRequest
+	23, // 32: trireme.v1.Records.SubscribeToShard:input_type -> trireme.v1.SubscribeToShardRequest
+	9,  // 33: trireme.v1.Records.PutRecord:output_type -> trireme.v1.PutRecordResponse
+	13, // 34: trireme.v1.Records.PutRecords:output_type -> trireme.v1.PutRecordsResponse
+	13, // 35: trireme.v1.Records.PutRecordsStream:output_type -> trireme.v1.PutRecordsResponse
+	7,  // 36: trireme.v1.Records.ReleaseProducer:output_type -> trireme.v1.ReleaseProducerResponse
+	17, // 37: trireme.v1.Records.GetShardIterator:output_type -> trireme.v1.GetShardIteratorResponse
+	19, // 38: trireme.v1.Records.GetRecords:output_type -> trireme.v1.GetRecordsResponse
+	24, // 39: trireme.v1.Records.SubscribeToShard:output_type -> trireme.v1.SubscribeToShardEvent
+	33, // [33:40] is the sub-list for method output_type
+	26, // [26:33] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_trireme_v1_records_proto_init() }
@@ -2217,8 +2540,8 @@ func file_trireme_v1_records_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_trireme_v1_records_proto_rawDesc), len(file_trireme_v1_records_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   21,
+			NumEnums:      2,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

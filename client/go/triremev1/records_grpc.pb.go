@@ -44,10 +44,10 @@ type RecordsClient interface {
 	// [Producer], the call is safe to repeat.
 	PutRecord(ctx context.Context, in *PutRecordRequest, opts ...grpc.CallOption) (*PutRecordResponse, error)
 	// Writes up to 500 records, or 5,000 with `batches`, with a total of 10 MiB
-	// including their keys. If any record is malformed or too large, the call
-	// fails and writes nothing. Otherwise each record succeeds or fails
-	// separately, so check every result. The records that are written to one
-	// shard keep their order.
+	// including their keys and headers, before compression. If any record is
+	// malformed or too large, the call fails and writes nothing. Otherwise each
+	// record succeeds or fails separately, so check every result. The records
+	// that are written to one shard keep their order.
 	PutRecords(ctx context.Context, in *PutRecordsRequest, opts ...grpc.CallOption) (*PutRecordsResponse, error)
 	// Pipelines PutRecords requests. Responses come in the order of the requests,
 	// and requests for one shard are written in that order. A record that fails
@@ -178,10 +178,10 @@ type RecordsServer interface {
 	// [Producer], the call is safe to repeat.
 	PutRecord(context.Context, *PutRecordRequest) (*PutRecordResponse, error)
 	// Writes up to 500 records, or 5,000 with `batches`, with a total of 10 MiB
-	// including their keys. If any record is malformed or too large, the call
-	// fails and writes nothing. Otherwise each record succeeds or fails
-	// separately, so check every result. The records that are written to one
-	// shard keep their order.
+	// including their keys and headers, before compression. If any record is
+	// malformed or too large, the call fails and writes nothing. Otherwise each
+	// record succeeds or fails separately, so check every result. The records
+	// that are written to one shard keep their order.
 	PutRecords(context.Context, *PutRecordsRequest) (*PutRecordsResponse, error)
 	// Pipelines PutRecords requests. Responses come in the order of the requests,
 	// and requests for one shard are written in that order. A record that fails

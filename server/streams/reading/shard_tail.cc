@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "storage/base/batch_compression.h"
+#include "proto/common/records/batch_compression.h"
 #include "storage/base/status_macros.h"
 #include "trireme/internal/command.pb.h"
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
-#include "storage/base/batch_compression.h"
+#include "proto/common/records/batch_compression.h"
 #include "storage/shards/stream_sizes.h"
 #include "storage/store/block.h"
 #include "tests/unit/storage/sample_bytes.h"

@@ -1,4 +1,5 @@
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
+from trireme.v1 import records_pb2 as _records_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
 from google.protobuf import descriptor as _descriptor
@@ -62,7 +63,7 @@ class AccessibleStream(_message.Message):
     def __init__(self, stream_name: _Optional[str] = ..., status: _Optional[str] = ..., on_demand: bool = ..., open_shard_count: _Optional[int] = ..., retention_period_hours: _Optional[int] = ..., records_per_second: _Optional[float] = ..., bytes_per_second: _Optional[float] = ..., millis_behind: _Optional[int] = ..., retention_period_seconds: _Optional[int] = ...) -> None: ...
 
 class FoundRecord(_message.Message):
-    __slots__ = ["approximate_arrival_timestamp", "data", "data_bytes", "decode_error", "decoded", "decoded_bytes", "encodings", "partition_key", "registry_name", "schema_name", "schema_version", "sequence_number", "shard_id", "sub_sequence_number"]
+    __slots__ = ["approximate_arrival_timestamp", "data", "data_bytes", "decode_error", "decoded", "decoded_bytes", "encodings", "headers", "partition_key", "registry_name", "schema_name", "schema_version", "sequence_number", "shard_id", "sub_sequence_number"]
     APPROXIMATE_ARRIVAL_TIMESTAMP_FIELD_NUMBER: _ClassVar[int]
     DATA_BYTES_FIELD_NUMBER: _ClassVar[int]
     DATA_FIELD_NUMBER: _ClassVar[int]
@@ -70,6 +71,7 @@ class FoundRecord(_message.Message):
     DECODED_FIELD_NUMBER: _ClassVar[int]
     DECODE_ERROR_FIELD_NUMBER: _ClassVar[int]
     ENCODINGS_FIELD_NUMBER: _ClassVar[int]
+    HEADERS_FIELD_NUMBER: _ClassVar[int]
     PARTITION_KEY_FIELD_NUMBER: _ClassVar[int]
     REGISTRY_NAME_FIELD_NUMBER: _ClassVar[int]
     SCHEMA_NAME_FIELD_NUMBER: _ClassVar[int]
@@ -84,6 +86,7 @@ class FoundRecord(_message.Message):
     decoded: bytes
     decoded_bytes: int
     encodings: _containers.RepeatedScalarFieldContainer[str]
+    headers: _containers.RepeatedCompositeFieldContainer[_records_pb2.RecordHeader]
     partition_key: str
     registry_name: str
     schema_name: str
@@ -91,7 +94,7 @@ class FoundRecord(_message.Message):
     sequence_number: str
     shard_id: str
     sub_sequence_number: int
-    def __init__(self, shard_id: _Optional[str] = ..., sequence_number: _Optional[str] = ..., sub_sequence_number: _Optional[int] = ..., approximate_arrival_timestamp: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., partition_key: _Optional[str] = ..., data: _Optional[bytes] = ..., data_bytes: _Optional[int] = ..., decoded: _Optional[bytes] = ..., decoded_bytes: _Optional[int] = ..., encodings: _Optional[_Iterable[str]] = ..., registry_name: _Optional[str] = ..., schema_name: _Optional[str] = ..., schema_version: _Optional[int] = ..., decode_error: _Optional[str] = ...) -> None: ...
+    def __init__(self, shard_id: _Optional[str] = ..., sequence_number: _Optional[str] = ..., sub_sequence_number: _Optional[int] = ..., approximate_arrival_timestamp: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., partition_key: _Optional[str] = ..., data: _Optional[bytes] = ..., data_bytes: _Optional[int] = ..., decoded: _Optional[bytes] = ..., decoded_bytes: _Optional[int] = ..., encodings: _Optional[_Iterable[str]] = ..., registry_name: _Optional[str] = ..., schema_name: _Optional[str] = ..., schema_version: _Optional[int] = ..., decode_error: _Optional[str] = ..., headers: _Optional[_Iterable[_Union[_records_pb2.RecordHeader, _Mapping]]] = ...) -> None: ...
 
 class GetChannelLagRequest(_message.Message):
     __slots__ = ["channel"]
@@ -317,8 +320,10 @@ class SampleHotKeysResponse(_message.Message):
     def __init__(self, keys: _Optional[_Iterable[_Union[HotKey, _Mapping]]] = ..., sampled_records: _Optional[int] = ..., sampled_bytes: _Optional[int] = ..., timed_out: bool = ...) -> None: ...
 
 class SearchRecordsRequest(_message.Message):
-    __slots__ = ["cursor", "json_field", "json_value", "key_shards_only", "limit", "newest_first", "now", "partition_key", "preview_bytes", "scan_limit", "sequence_number", "shard_id", "stream_name", "sub_sequence_number", "text", "timestamp"]
+    __slots__ = ["cursor", "header_name", "header_value", "json_field", "json_value", "key_shards_only", "limit", "newest_first", "now", "partition_key", "preview_bytes", "scan_limit", "sequence_number", "shard_id", "stream_name", "sub_sequence_number", "text", "timestamp"]
     CURSOR_FIELD_NUMBER: _ClassVar[int]
+    HEADER_NAME_FIELD_NUMBER: _ClassVar[int]
+    HEADER_VALUE_FIELD_NUMBER: _ClassVar[int]
     JSON_FIELD_FIELD_NUMBER: _ClassVar[int]
     JSON_VALUE_FIELD_NUMBER: _ClassVar[int]
     KEY_SHARDS_ONLY_FIELD_NUMBER: _ClassVar[int]
@@ -335,6 +340,8 @@ class SearchRecordsRequest(_message.Message):
     TEXT_FIELD_NUMBER: _ClassVar[int]
     TIMESTAMP_FIELD_NUMBER: _ClassVar[int]
     cursor: str
+    header_name: str
+    header_value: bytes
     json_field: str
     json_value: str
     key_shards_only: bool
@@ -350,7 +357,7 @@ class SearchRecordsRequest(_message.Message):
     sub_sequence_number: int
     text: str
     timestamp: _timestamp_pb2.Timestamp
-    def __init__(self, stream_name: _Optional[str] = ..., newest_first: bool = ..., timestamp: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., sequence_number: _Optional[str] = ..., now: bool = ..., sub_sequence_number: _Optional[int] = ..., shard_id: _Optional[str] = ..., partition_key: _Optional[str] = ..., key_shards_only: bool = ..., text: _Optional[str] = ..., json_field: _Optional[str] = ..., json_value: _Optional[str] = ..., limit: _Optional[int] = ..., preview_bytes: _Optional[int] = ..., cursor: _Optional[str] = ..., scan_limit: _Optional[int] = ...) -> None: ...
+    def __init__(self, stream_name: _Optional[str] = ..., newest_first: bool = ..., timestamp: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., sequence_number: _Optional[str] = ..., now: bool = ..., sub_sequence_number: _Optional[int] = ..., shard_id: _Optional[str] = ..., partition_key: _Optional[str] = ..., key_shards_only: bool = ..., text: _Optional[str] = ..., json_field: _Optional[str] = ..., json_value: _Optional[str] = ..., limit: _Optional[int] = ..., preview_bytes: _Optional[int] = ..., cursor: _Optional[str] = ..., scan_limit: _Optional[int] = ..., header_name: _Optional[str] = ..., header_value: _Optional[bytes] = ...) -> None: ...
 
 class SearchRecordsResponse(_message.Message):
     __slots__ = ["complete", "cursor", "records", "scanned_bytes", "scanned_records", "scanned_until", "unreadable_reason", "unreadable_records"]

@@ -12,9 +12,10 @@ _sym_db = _symbol_database.Default()
 
 
 from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__pb2
+from trireme.v1 import records_pb2 as trireme_dot_v1_dot_records__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x17trireme/v1/queues.proto\x12\ntrireme.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xdf\x02\n\x05Queue\x12\x12\n\nqueue_name\x18\x01 \x01(\t\x12\x11\n\tqueue_arn\x18\x02 \x01(\t\x12.\n\x0cqueue_status\x18\x03 \x01(\x0e\x32\x18.trireme.v1.Queue.Status\x12<\n\x18queue_creation_timestamp\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x13\n\x0bstream_name\x18\x05 \x01(\t\x12-\n\tstarts_at\x18\x06 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\"\n\x1avisibility_timeout_seconds\x18\x07 \x01(\r\x12\x19\n\x11max_receive_count\x18\x08 \x01(\r\">\n\x06Status\x12\x0c\n\x08\x43REATING\x10\x00\x12\n\n\x06\x41\x43TIVE\x10\x01\x12\x0c\n\x08UPDATING\x10\x02\x12\x0c\n\x08\x44\x45LETING\x10\x03\"\xbd\x03\n\x12\x43reateQueueRequest\x12\x12\n\nqueue_name\x18\x01 \x01(\t\x12\x13\n\x0bstream_name\x18\x02 \x01(\t\x12\x33\n\x05start\x18\x03 \x01(\x0e\x32$.trireme.v1.CreateQueueRequest.Start\x12-\n\ttimestamp\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\'\n\x1avisibility_timeout_seconds\x18\x05 \x01(\rH\x00\x88\x01\x01\x12\x1e\n\x11max_receive_count\x18\x06 \x01(\rH\x01\x88\x01\x01\x12\x36\n\x04tags\x18\x07 \x03(\x0b\x32(.trireme.v1.CreateQueueRequest.TagsEntry\x1a+\n\tTagsEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"7\n\x05Start\x12\n\n\x06LATEST\x10\x00\x12\x10\n\x0cTRIM_HORIZON\x10\x01\x12\x10\n\x0c\x41T_TIMESTAMP\x10\x02\x42\x1d\n\x1b_visibility_timeout_secondsB\x14\n\x12_max_receive_count\"7\n\x13\x43reateQueueResponse\x12 \n\x05queue\x18\x01 \x01(\x0b\x32\x11.trireme.v1.Queue\"\xa1\x01\n\x12UpdateQueueRequest\x12\r\n\x05queue\x18\x01 \x01(\t\x12\'\n\x1avisibility_timeout_seconds\x18\x02 \x01(\rH\x00\x88\x01\x01\x12\x1e\n\x11max_receive_count\x18\x03 \x01(\rH\x01\x88\x01\x01\x42\x1d\n\x1b_visibility_timeout_secondsB\x14\n\x12_max_receive_count\"7\n\x13UpdateQueueResponse\x12 \n\x05queue\x18\x01 \x01(\x0b\x32\x11.trireme.v1.Queue\"#\n\x12\x44\x65leteQueueRequest\x12\r\n\x05queue\x18\x01 \x01(\t\"\x15\n\x13\x44\x65leteQueueResponse\">\n\x14\x44\x65scribeQueueRequest\x12\r\n\x05queue\x18\x01 \x01(\t\x12\x17\n\x0finclude_backlog\x18\x02 \x01(\x08\"{\n\x15\x44\x65scribeQueueResponse\x12 \n\x05queue\x18\x01 \x01(\x0b\x32\x11.trireme.v1.Queue\x12)\n\x07\x62\x61\x63klog\x18\x02 \x01(\x0b\x32\x18.trireme.v1.QueueBacklog\x12\x15\n\rbacklog_error\x18\x03 \x01(\t\"\xb9\x01\n\x0cQueueBacklog\x12\x17\n\x0fwaiting_records\x18\x01 \x01(\x04\x12\x1e\n\x16waiting_is_lower_bound\x18\x02 \x01(\x08\x12\x19\n\x11in_flight_records\x18\x03 \x01(\x04\x12\x1b\n\x13\x64\x65\x61\x64_letter_records\x18\x04 \x01(\x04\x12 \n\x18oldest_record_age_millis\x18\x05 \x01(\x03\x12\x16\n\x0emissed_records\x18\x06 \x01(\x04\"<\n\x11ListQueuesRequest\x12\x13\n\x0bstream_name\x18\x01 \x01(\t\x12\x12\n\nnext_token\x18\x02 \x01(\t\"K\n\x12ListQueuesResponse\x12!\n\x06queues\x18\x01 \x03(\x0b\x32\x11.trireme.v1.Queue\x12\x12\n\nnext_token\x18\x02 \x01(\t\"\x9d\x01\n\x1aReceiveQueueRecordsRequest\x12\r\n\x05queue\x18\x01 \x01(\t\x12\r\n\x05limit\x18\x02 \x01(\r\x12\x19\n\x11wait_time_seconds\x18\x03 \x01(\r\x12\'\n\x1avisibility_timeout_seconds\x18\x04 \x01(\rH\x00\x88\x01\x01\x42\x1d\n\x1b_visibility_timeout_seconds\"b\n\x1bReceiveQueueRecordsResponse\x12(\n\x07records\x18\x01 \x03(\x0b\x32\x17.trireme.v1.QueueRecord\x12\x19\n\x11replication_group\x18\x02 \x01(\r\"\xfa\x01\n\x0bQueueRecord\x12\x16\n\x0ereceipt_handle\x18\x01 \x01(\t\x12\x17\n\x0fsequence_number\x18\x02 \x01(\t\x12\x15\n\rpartition_key\x18\x03 \x01(\t\x12\x0c\n\x04\x64\x61ta\x18\x04 \x01(\x0c\x12\x41\n\x1d\x61pproximate_arrival_timestamp\x18\x05 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12;\n\x17\x66irst_receive_timestamp\x18\x06 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x15\n\rreceive_count\x18\x07 \x01(\r\"g\n\x19SettleQueueRecordsRequest\x12\r\n\x05queue\x18\x01 \x01(\t\x12\x17\n\x0freceipt_handles\x18\x02 \x03(\t\x12\"\n\x1avisibility_timeout_seconds\x18\x03 \x01(\r\"G\n\x1aSettleQueueRecordsResponse\x12)\n\x06\x66\x61iled\x18\x01 \x03(\x0b\x32\x19.trireme.v1.FailedReceipt\"R\n\rFailedReceipt\x12\x16\n\x0ereceipt_handle\x18\x01 \x01(\t\x12\x12\n\nerror_code\x18\x02 \x01(\t\x12\x15\n\rerror_message\x18\x03 \x01(\t2\xab\t\n\x06Queues\x12N\n\x0b\x43reateQueue\x12\x1e.trireme.v1.CreateQueueRequest\x1a\x1f.trireme.v1.CreateQueueResponse\x12N\n\x0bUpdateQueue\x12\x1e.trireme.v1.UpdateQueueRequest\x1a\x1f.trireme.v1.UpdateQueueResponse\x12N\n\x0b\x44\x65leteQueue\x12\x1e.trireme.v1.DeleteQueueRequest\x1a\x1f.trireme.v1.DeleteQueueResponse\x12T\n\rDescribeQueue\x12 .trireme.v1.DescribeQueueRequest\x1a!.trireme.v1.DescribeQueueResponse\x12K\n\nListQueues\x12\x1d.trireme.v1.ListQueuesRequest\x1a\x1e.trireme.v1.ListQueuesResponse\x12\x66\n\x13ReceiveQueueRecords\x12&.trireme.v1.ReceiveQueueRecordsRequest\x1a\'.trireme.v1.ReceiveQueueRecordsResponse\x12h\n\x17\x41\x63knowledgeQueueRecords\x12%.trireme.v1.SettleQueueRecordsRequest\x1a&.trireme.v1.SettleQueueRecordsResponse\x12m\n\x1cUpdateQueueRecordsVisibility\x12%.trireme.v1.SettleQueueRecordsRequest\x1a&.trireme.v1.SettleQueueRecordsResponse\x12p\n\x1dReceiveDeadLetterQueueRecords\x12&.trireme.v1.ReceiveQueueRecordsRequest\x1a\'.trireme.v1.ReceiveQueueRecordsResponse\x12r\n!AcknowledgeDeadLetterQueueRecords\x12%.trireme.v1.SettleQueueRecordsRequest\x1a&.trireme.v1.SettleQueueRecordsResponse\x12w\n&UpdateDeadLetterQueueRecordsVisibility\x12%.trireme.v1.SettleQueueRecordsRequest\x1a&.trireme.v1.SettleQueueRecordsResponse\x12n\n\x1dRestoreDeadLetterQueueRecords\x12%.trireme.v1.SettleQueueRecordsRequest\x1a&.trireme.v1.SettleQueueRecordsResponseBE\n\x0e\x64\x65v.trireme.v1B\x0bQueuesProtoP\x01Z$trireme.dev/api/trireme/v1;triremev1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x17trireme/v1/queues.proto\x12\ntrireme.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18trireme/v1/records.proto\"\xdf\x02\n\x05Queue\x12\x12\n\nqueue_name\x18\x01 \x01(\t\x12\x11\n\tqueue_arn\x18\x02 \x01(\t\x12.\n\x0cqueue_status\x18\x03 \x01(\x0e\x32\x18.trireme.v1.Queue.Status\x12<\n\x18queue_creation_timestamp\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x13\n\x0bstream_name\x18\x05 \x01(\t\x12-\n\tstarts_at\x18\x06 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\"\n\x1avisibility_timeout_seconds\x18\x07 \x01(\r\x12\x19\n\x11max_receive_count\x18\x08 \x01(\r\">\n\x06Status\x12\x0c\n\x08\x43REATING\x10\x00\x12\n\n\x06\x41\x43TIVE\x10\x01\x12\x0c\n\x08UPDATING\x10\x02\x12\x0c\n\x08\x44\x45LETING\x10\x03\"\xbd\x03\n\x12\x43reateQueueRequest\x12\x12\n\nqueue_name\x18\x01 \x01(\t\x12\x13\n\x0bstream_name\x18\x02 \x01(\t\x12\x33\n\x05start\x18\x03 \x01(\x0e\x32$.trireme.v1.CreateQueueRequest.Start\x12-\n\ttimestamp\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\'\n\x1avisibility_timeout_seconds\x18\x05 \x01(\rH\x00\x88\x01\x01\x12\x1e\n\x11max_receive_count\x18\x06 \x01(\rH\x01\x88\x01\x01\x12\x36\n\x04tags\x18\x07 \x03(\x0b\x32(.trireme.v1.CreateQueueRequest.TagsEntry\x1a+\n\tTagsEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"7\n\x05Start\x12\n\n\x06LATEST\x10\x00\x12\x10\n\x0cTRIM_HORIZON\x10\x01\x12\x10\n\x0c\x41T_TIMESTAMP\x10\x02\x42\x1d\n\x1b_visibility_timeout_secondsB\x14\n\x12_max_receive_count\"7\n\x13\x43reateQueueResponse\x12 \n\x05queue\x18\x01 \x01(\x0b\x32\x11.trireme.v1.Queue\"\xa1\x01\n\x12UpdateQueueRequest\x12\r\n\x05queue\x18\x01 \x01(\t\x12\'\n\x1avisibility_timeout_seconds\x18\x02 \x01(\rH\x00\x88\x01\x01\x12\x1e\n\x11max_receive_count\x18\x03 \x01(\rH\x01\x88\x01\x01\x42\x1d\n\x1b_visibility_timeout_secondsB\x14\n\x12_max_receive_count\"7\n\x13UpdateQueueResponse\x12 \n\x05queue\x18\x01 \x01(\x0b\x32\x11.trireme.v1.Queue\"#\n\x12\x44\x65leteQueueRequest\x12\r\n\x05queue\x18\x01 \x01(\t\"\x15\n\x13\x44\x65leteQueueResponse\">\n\x14\x44\x65scribeQueueRequest\x12\r\n\x05queue\x18\x01 \x01(\t\x12\x17\n\x0finclude_backlog\x18\x02 \x01(\x08\"{\n\x15\x44\x65scribeQueueResponse\x12 \n\x05queue\x18\x01 \x01(\x0b\x32\x11.trireme.v1.Queue\x12)\n\x07\x62\x61\x63klog\x18\x02 \x01(\x0b\x32\x18.trireme.v1.QueueBacklog\x12\x15\n\rbacklog_error\x18\x03 \x01(\t\"\xb9\x01\n\x0cQueueBacklog\x12\x17\n\x0fwaiting_records\x18\x01 \x01(\x04\x12\x1e\n\x16waiting_is_lower_bound\x18\x02 \x01(\x08\x12\x19\n\x11in_flight_records\x18\x03 \x01(\x04\x12\x1b\n\x13\x64\x65\x61\x64_letter_records\x18\x04 \x01(\x04\x12 \n\x18oldest_record_age_millis\x18\x05 \x01(\x03\x12\x16\n\x0emissed_records\x18\x06 \x01(\x04\"<\n\x11ListQueuesRequest\x12\x13\n\x0bstream_name\x18\x01 \x01(\t\x12\x12\n\nnext_token\x18\x02 \x01(\t\"K\n\x12ListQueuesResponse\x12!\n\x06queues\x18\x01 \x03(\x0b\x32\x11.trireme.v1.Queue\x12\x12\n\nnext_token\x18\x02 \x01(\t\"\x9d\x01\n\x1aReceiveQueueRecordsRequest\x12\r\n\x05queue\x18\x01 \x01(\t\x12\r\n\x05limit\x18\x02 \x01(\r\x12\x19\n\x11wait_time_seconds\x18\x03 \x01(\r\x12\'\n\x1avisibility_timeout_seconds\x18\x04 \x01(\rH\x00\x88\x01\x01\x42\x1d\n\x1b_visibility_timeout_seconds\"b\n\x1bReceiveQueueRecordsResponse\x12(\n\x07records\x18\x01 \x03(\x0b\x32\x17.trireme.v1.QueueRecord\x12\x19\n\x11replication_group\x18\x02 \x01(\r\"\xa5\x02\n\x0bQueueRecord\x12\x16\n\x0ereceipt_handle\x18\x01 \x01(\t\x12\x17\n\x0fsequence_number\x18\x02 \x01(\t\x12\x15\n\rpartition_key\x18\x03 \x01(\t\x12\x0c\n\x04\x64\x61ta\x18\x04 \x01(\x0c\x12\x41\n\x1d\x61pproximate_arrival_timestamp\x18\x05 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12;\n\x17\x66irst_receive_timestamp\x18\x06 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x15\n\rreceive_count\x18\x07 \x01(\r\x12)\n\x07headers\x18\x08 \x03(\x0b\x32\x18.trireme.v1.RecordHeader\"g\n\x19SettleQueueRecordsRequest\x12\r\n\x05queue\x18\x01 \x01(\t\x12\x17\n\x0freceipt_handles\x18\x02 \x03(\t\x12\"\n\x1avisibility_timeout_seconds\x18\x03 \x01(\r\"G\n\x1aSettleQueueRecordsResponse\x12)\n\x06\x66\x61iled\x18\x01 \x03(\x0b\x32\x19.trireme.v1.FailedReceipt\"R\n\rFailedReceipt\x12\x16\n\x0ereceipt_handle\x18\x01 \x01(\t\x12\x12\n\nerror_code\x18\x02 \x01(\t\x12\x15\n\rerror_message\x18\x03 \x01(\t2\xab\t\n\x06Queues\x12N\n\x0b\x43reateQueue\x12\x1e.trireme.v1.CreateQueueRequest\x1a\x1f.trireme.v1.CreateQueueResponse\x12N\n\x0bUpdateQueue\x12\x1e.trireme.v1.UpdateQueueRequest\x1a\x1f.trireme.v1.UpdateQueueResponse\x12N\n\x0b\x44\x65leteQueue\x12\x1e.trireme.v1.DeleteQueueRequest\x1a\x1f.trireme.v1.DeleteQueueResponse\x12T\n\rDescribeQueue\x12 .trireme.v1.DescribeQueueRequest\x1a!.trireme.v1.DescribeQueueResponse\x12K\n\nListQueues\x12\x1d.trireme.v1.ListQueuesRequest\x1a\x1e.trireme.v1.ListQueuesResponse\x12\x66\n\x13ReceiveQueueRecords\x12&.trireme.v1.ReceiveQueueRecordsRequest\x1a\'.trireme.v1.ReceiveQueueRecordsResponse\x12h\n\x17\x41\x63knowledgeQueueRecords\x12%.trireme.v1.SettleQueueRecordsRequest\x1a&.trireme.v1.SettleQueueRecordsResponse\x12m\n\x1cUpdateQueueRecordsVisibility\x12%.trireme.v1.SettleQueueRecordsRequest\x1a&.trireme.v1.SettleQueueRecordsResponse\x12p\n\x1dReceiveDeadLetterQueueRecords\x12&.trireme.v1.ReceiveQueueRecordsRequest\x1a\'.trireme.v1.ReceiveQueueRecordsResponse\x12r\n!AcknowledgeDeadLetterQueueRecords\x12%.trireme.v1.SettleQueueRecordsRequest\x1a&.trireme.v1.SettleQueueRecordsResponse\x12w\n&UpdateDeadLetterQueueRecordsVisibility\x12%.trireme.v1.SettleQueueRecordsRequest\x1a&.trireme.v1.SettleQueueRecordsResponse\x12n\n\x1dRestoreDeadLetterQueueRecords\x12%.trireme.v1.SettleQueueRecordsRequest\x1a&.trireme.v1.SettleQueueRecordsResponseBE\n\x0e\x64\x65v.trireme.v1B\x0bQueuesProtoP\x01Z$trireme.dev/api/trireme/v1;triremev1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'trireme.v1.queues_pb2', globals())
@@ -24,48 +25,48 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   DESCRIPTOR._serialized_options = b'\n\016dev.trireme.v1B\013QueuesProtoP\001Z$trireme.dev/api/trireme/v1;triremev1'
   _CREATEQUEUEREQUEST_TAGSENTRY._options = None
   _CREATEQUEUEREQUEST_TAGSENTRY._serialized_options = b'8\001'
-  _QUEUE._serialized_start=73
-  _QUEUE._serialized_end=424
-  _QUEUE_STATUS._serialized_start=362
-  _QUEUE_STATUS._serialized_end=424
-  _CREATEQUEUEREQUEST._serialized_start=427
-  _CREATEQUEUEREQUEST._serialized_end=872
-  _CREATEQUEUEREQUEST_TAGSENTRY._serialized_start=719
-  _CREATEQUEUEREQUEST_TAGSENTRY._serialized_end=762
-  _CREATEQUEUEREQUEST_START._serialized_start=764
-  _CREATEQUEUEREQUEST_START._serialized_end=819
-  _CREATEQUEUERESPONSE._serialized_start=874
-  _CREATEQUEUERESPONSE._serialized_end=929
-  _UPDATEQUEUEREQUEST._serialized_start=932
-  _UPDATEQUEUEREQUEST._serialized_end=1093
-  _UPDATEQUEUERESPONSE._serialized_start=1095
-  _UPDATEQUEUERESPONSE._serialized_end=1150
-  _DELETEQUEUEREQUEST._serialized_start=1152
-  _DELETEQUEUEREQUEST._serialized_end=1187
-  _DELETEQUEUERESPONSE._serialized_start=1189
-  _DELETEQUEUERESPONSE._serialized_end=1210
-  _DESCRIBEQUEUEREQUEST._serialized_start=1212
-  _DESCRIBEQUEUEREQUEST._serialized_end=1274
-  _DESCRIBEQUEUERESPONSE._serialized_start=1276
-  _DESCRIBEQUEUERESPONSE._serialized_end=1399
-  _QUEUEBACKLOG._serialized_start=1402
-  _QUEUEBACKLOG._serialized_end=1587
-  _LISTQUEUESREQUEST._serialized_start=1589
-  _LISTQUEUESREQUEST._serialized_end=1649
-  _LISTQUEUESRESPONSE._serialized_start=1651
-  _LISTQUEUESRESPONSE._serialized_end=1726
-  _RECEIVEQUEUERECORDSREQUEST._serialized_start=1729
-  _RECEIVEQUEUERECORDSREQUEST._serialized_end=1886
-  _RECEIVEQUEUERECORDSRESPONSE._serialized_start=1888
-  _RECEIVEQUEUERECORDSRESPONSE._serialized_end=1986
-  _QUEUERECORD._serialized_start=1989
-  _QUEUERECORD._serialized_end=2239
-  _SETTLEQUEUERECORDSREQUEST._serialized_start=2241
-  _SETTLEQUEUERECORDSREQUEST._serialized_end=2344
-  _SETTLEQUEUERECORDSRESPONSE._serialized_start=2346
-  _SETTLEQUEUERECORDSRESPONSE._serialized_end=2417
-  _FAILEDRECEIPT._serialized_start=2419
-  _FAILEDRECEIPT._serialized_end=2501
-  _QUEUES._serialized_start=2504
-  _QUEUES._serialized_end=3699
+  _QUEUE._serialized_start=99
+  _QUEUE._serialized_end=450
+  _QUEUE_STATUS._serialized_start=388
+  _QUEUE_STATUS._serialized_end=450
+  _CREATEQUEUEREQUEST._serialized_start=453
+  _CREATEQUEUEREQUEST._serialized_end=898
+  _CREATEQUEUEREQUEST_TAGSENTRY._serialized_start=745
+  _CREATEQUEUEREQUEST_TAGSENTRY._serialized_end=788
+  _CREATEQUEUEREQUEST_START._serialized_start=790
+  _CREATEQUEUEREQUEST_START._serialized_end=845
+  _CREATEQUEUERESPONSE._serialized_start=900
+  _CREATEQUEUERESPONSE._serialized_end=955
+  _UPDATEQUEUEREQUEST._serialized_start=958
+  _UPDATEQUEUEREQUEST._serialized_end=1119
+  _UPDATEQUEUERESPONSE._serialized_start=1121
+  _UPDATEQUEUERESPONSE._serialized_end=1176
+  _DELETEQUEUEREQUEST._serialized_start=1178
+  _DELETEQUEUEREQUEST._serialized_end=1213
+  _DELETEQUEUERESPONSE._serialized_start=1215
+  _DELETEQUEUERESPONSE._serialized_end=1236
+  _DESCRIBEQUEUEREQUEST._serialized_start=1238
+  _DESCRIBEQUEUEREQUEST._serialized_end=1300
+  _DESCRIBEQUEUERESPONSE._serialized_start=1302
+  _DESCRIBEQUEUERESPONSE._serialized_end=1425
+  _QUEUEBACKLOG._serialized_start=1428
+  _QUEUEBACKLOG._serialized_end=1613
+  _LISTQUEUESREQUEST._serialized_start=1615
+  _LISTQUEUESREQUEST._serialized_end=1675
+  _LISTQUEUESRESPONSE._serialized_start=1677
+  _LISTQUEUESRESPONSE._serialized_end=1752
+  _RECEIVEQUEUERECORDSREQUEST._serialized_start=1755
+  _RECEIVEQUEUERECORDSREQUEST._serialized_end=1912
+  _RECEIVEQUEUERECORDSRESPONSE._serialized_start=1914
+  _RECEIVEQUEUERECORDSRESPONSE._serialized_end=2012
+  _QUEUERECORD._serialized_start=2015
+  _QUEUERECORD._serialized_end=2308
+  _SETTLEQUEUERECORDSREQUEST._serialized_start=2310
+  _SETTLEQUEUERECORDSREQUEST._serialized_end=2413
+  _SETTLEQUEUERECORDSRESPONSE._serialized_start=2415
+  _SETTLEQUEUERECORDSRESPONSE._serialized_end=2486
+  _FAILEDRECEIPT._serialized_start=2488
+  _FAILEDRECEIPT._serialized_end=2570
+  _QUEUES._serialized_start=2573
+  _QUEUES._serialized_end=3768
 # @@protoc_insertion_point(module_scope)

@@ -1,4 +1,5 @@
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
+from trireme.v1 import records_pb2 as _records_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
 from google.protobuf import descriptor as _descriptor
@@ -140,10 +141,11 @@ class QueueBacklog(_message.Message):
     def __init__(self, waiting_records: _Optional[int] = ..., waiting_is_lower_bound: bool = ..., in_flight_records: _Optional[int] = ..., dead_letter_records: _Optional[int] = ..., oldest_record_age_millis: _Optional[int] = ..., missed_records: _Optional[int] = ...) -> None: ...
 
 class QueueRecord(_message.Message):
-    __slots__ = ["approximate_arrival_timestamp", "data", "first_receive_timestamp", "partition_key", "receipt_handle", "receive_count", "sequence_number"]
+    __slots__ = ["approximate_arrival_timestamp", "data", "first_receive_timestamp", "headers", "partition_key", "receipt_handle", "receive_count", "sequence_number"]
     APPROXIMATE_ARRIVAL_TIMESTAMP_FIELD_NUMBER: _ClassVar[int]
     DATA_FIELD_NUMBER: _ClassVar[int]
     FIRST_RECEIVE_TIMESTAMP_FIELD_NUMBER: _ClassVar[int]
+    HEADERS_FIELD_NUMBER: _ClassVar[int]
     PARTITION_KEY_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_HANDLE_FIELD_NUMBER: _ClassVar[int]
     RECEIVE_COUNT_FIELD_NUMBER: _ClassVar[int]
@@ -151,11 +153,12 @@ class QueueRecord(_message.Message):
     approximate_arrival_timestamp: _timestamp_pb2.Timestamp
     data: bytes
     first_receive_timestamp: _timestamp_pb2.Timestamp
+    headers: _containers.RepeatedCompositeFieldContainer[_records_pb2.RecordHeader]
     partition_key: str
     receipt_handle: str
     receive_count: int
     sequence_number: str
-    def __init__(self, receipt_handle: _Optional[str] = ..., sequence_number: _Optional[str] = ..., partition_key: _Optional[str] = ..., data: _Optional[bytes] = ..., approximate_arrival_timestamp: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., first_receive_timestamp: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., receive_count: _Optional[int] = ...) -> None: ...
+    def __init__(self, receipt_handle: _Optional[str] = ..., sequence_number: _Optional[str] = ..., partition_key: _Optional[str] = ..., data: _Optional[bytes] = ..., approximate_arrival_timestamp: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., first_receive_timestamp: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., receive_count: _Optional[int] = ..., headers: _Optional[_Iterable[_Union[_records_pb2.RecordHeader, _Mapping]]] = ...) -> None: ...
 
 class ReceiveQueueRecordsRequest(_message.Message):
     __slots__ = ["limit", "queue", "visibility_timeout_seconds", "wait_time_seconds"]

@@ -8,6 +8,8 @@ from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Map
 AFTER_SEQUENCE_NUMBER: ShardIteratorType
 AT_SEQUENCE_NUMBER: ShardIteratorType
 AT_TIMESTAMP: ShardIteratorType
+COMPRESSION_NONE: Compression
+COMPRESSION_ZSTD: Compression
 DESCRIPTOR: _descriptor.FileDescriptor
 LATEST: ShardIteratorType
 SHARD_ITERATOR_TYPE_UNSPECIFIED: ShardIteratorType
@@ -24,7 +26,8 @@ class ChildShard(_message.Message):
     def __init__(self, shard_id: _Optional[str] = ..., parent_shards: _Optional[_Iterable[str]] = ..., hash_key_range: _Optional[_Union[HashKeyRange, _Mapping]] = ...) -> None: ...
 
 class GetRecordsRequest(_message.Message):
-    __slots__ = ["bytes_max", "dry_run", "limit", "shard_iterator", "stream_arn", "stream_id", "with_log_time"]
+    __slots__ = ["accepts_blocks", "bytes_max", "dry_run", "limit", "shard_iterator", "stream_arn", "stream_id", "with_log_time"]
+    ACCEPTS_BLOCKS_FIELD_NUMBER: _ClassVar[int]
     BYTES_MAX_FIELD_NUMBER: _ClassVar[int]
     DRY_RUN_FIELD_NUMBER: _ClassVar[int]
     LIMIT_FIELD_NUMBER: _ClassVar[int]
@@ -32,6 +35,7 @@ class GetRecordsRequest(_message.Message):
     STREAM_ARN_FIELD_NUMBER: _ClassVar[int]
     STREAM_ID_FIELD_NUMBER: _ClassVar[int]
     WITH_LOG_TIME_FIELD_NUMBER: _ClassVar[int]
+    accepts_blocks: bool
     bytes_max: int
     dry_run: bool
     limit: int
@@ -39,10 +43,11 @@ class GetRecordsRequest(_message.Message):
     stream_arn: str
     stream_id: str
     with_log_time: bool
-    def __init__(self, shard_iterator: _Optional[str] = ..., limit: _Optional[int] = ..., stream_arn: _Optional[str] = ..., stream_id: _Optional[str] = ..., dry_run: bool = ..., bytes_max: _Optional[int] = ..., with_log_time: bool = ...) -> None: ...
+    def __init__(self, shard_iterator: _Optional[str] = ..., limit: _Optional[int] = ..., stream_arn: _Optional[str] = ..., stream_id: _Optional[str] = ..., dry_run: bool = ..., bytes_max: _Optional[int] = ..., with_log_time: bool = ..., accepts_blocks: bool = ...) -> None: ...
 
 class GetRecordsResponse(_message.Message):
-    __slots__ = ["child_shards", "continuation_sequence_number", "log_time", "millis_behind_latest", "next_shard_iterator", "records", "skipped_expired_records"]
+    __slots__ = ["blocks", "child_shards", "continuation_sequence_number", "log_time", "millis_behind_latest", "next_shard_iterator", "records", "skipped_expired_records"]
+    BLOCKS_FIELD_NUMBER: _ClassVar[int]
     CHILD_SHARDS_FIELD_NUMBER: _ClassVar[int]
     CONTINUATION_SEQUENCE_NUMBER_FIELD_NUMBER: _ClassVar[int]
     LOG_TIME_FIELD_NUMBER: _ClassVar[int]
@@ -50,6 +55,7 @@ class GetRecordsResponse(_message.Message):
     NEXT_SHARD_ITERATOR_FIELD_NUMBER: _ClassVar[int]
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     SKIPPED_EXPIRED_RECORDS_FIELD_NUMBER: _ClassVar[int]
+    blocks: _containers.RepeatedCompositeFieldContainer[RecordBlock]
     child_shards: _containers.RepeatedCompositeFieldContainer[ChildShard]
     continuation_sequence_number: str
     log_time: _timestamp_pb2.Timestamp
@@ -57,7 +63,7 @@ class GetRecordsResponse(_message.Message):
     next_shard_iterator: str
     records: _containers.RepeatedCompositeFieldContainer[Record]
     skipped_expired_records: bool
-    def __init__(self, records: _Optional[_Iterable[_Union[Record, _Mapping]]] = ..., next_shard_iterator: _Optional[str] = ..., millis_behind_latest: _Optional[int] = ..., child_shards: _Optional[_Iterable[_Union[ChildShard, _Mapping]]] = ..., skipped_expired_records: bool = ..., continuation_sequence_number: _Optional[str] = ..., log_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+    def __init__(self, records: _Optional[_Iterable[_Union[Record, _Mapping]]] = ..., next_shard_iterator: _Optional[str] = ..., millis_behind_latest: _Optional[int] = ..., child_shards: _Optional[_Iterable[_Union[ChildShard, _Mapping]]] = ..., skipped_expired_records: bool = ..., continuation_sequence_number: _Optional[str] = ..., log_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., blocks: _Optional[_Iterable[_Union[RecordBlock, _Mapping]]] = ...) -> None: ...
 
 class GetShardIteratorRequest(_message.Message):
     __slots__ = ["dry_run", "is_checkpoint", "shard_id", "shard_iterator_type", "starting_sequence_number", "stream_arn", "stream_id", "stream_name", "timestamp"]
@@ -112,11 +118,12 @@ class Producer(_message.Message):
     def __init__(self, producer_id: _Optional[str] = ..., epoch: _Optional[int] = ..., oldest_number: _Optional[int] = ..., reject_reused_numbers: bool = ..., keep_first_copy: bool = ..., is_transient: bool = ...) -> None: ...
 
 class PutRecordRequest(_message.Message):
-    __slots__ = ["after_number", "data", "dry_run", "explicit_hash_key", "number", "partition_key", "producer", "sequence_number_for_ordering", "stream_arn", "stream_id", "stream_name"]
+    __slots__ = ["after_number", "data", "dry_run", "explicit_hash_key", "headers", "number", "partition_key", "producer", "sequence_number_for_ordering", "stream_arn", "stream_id", "stream_name"]
     AFTER_NUMBER_FIELD_NUMBER: _ClassVar[int]
     DATA_FIELD_NUMBER: _ClassVar[int]
     DRY_RUN_FIELD_NUMBER: _ClassVar[int]
     EXPLICIT_HASH_KEY_FIELD_NUMBER: _ClassVar[int]
+    HEADERS_FIELD_NUMBER: _ClassVar[int]
     NUMBER_FIELD_NUMBER: _ClassVar[int]
     PARTITION_KEY_FIELD_NUMBER: _ClassVar[int]
     PRODUCER_FIELD_NUMBER: _ClassVar[int]
@@ -128,6 +135,7 @@ class PutRecordRequest(_message.Message):
     data: bytes
     dry_run: bool
     explicit_hash_key: str
+    headers: _containers.RepeatedCompositeFieldContainer[RecordHeader]
     number: int
     partition_key: str
     producer: Producer
@@ -135,7 +143,7 @@ class PutRecordRequest(_message.Message):
     stream_arn: str
     stream_id: str
     stream_name: str
-    def __init__(self, stream_name: _Optional[str] = ..., stream_arn: _Optional[str] = ..., data: _Optional[bytes] = ..., partition_key: _Optional[str] = ..., explicit_hash_key: _Optional[str] = ..., sequence_number_for_ordering: _Optional[str] = ..., stream_id: _Optional[str] = ..., dry_run: bool = ..., producer: _Optional[_Union[Producer, _Mapping]] = ..., number: _Optional[int] = ..., after_number: _Optional[int] = ...) -> None: ...
+    def __init__(self, stream_name: _Optional[str] = ..., stream_arn: _Optional[str] = ..., data: _Optional[bytes] = ..., partition_key: _Optional[str] = ..., explicit_hash_key: _Optional[str] = ..., sequence_number_for_ordering: _Optional[str] = ..., stream_id: _Optional[str] = ..., dry_run: bool = ..., producer: _Optional[_Union[Producer, _Mapping]] = ..., number: _Optional[int] = ..., after_number: _Optional[int] = ..., headers: _Optional[_Iterable[_Union[RecordHeader, _Mapping]]] = ...) -> None: ...
 
 class PutRecordResponse(_message.Message):
     __slots__ = ["content_differs", "duplicate", "sequence_number", "shard_id"]
@@ -150,10 +158,11 @@ class PutRecordResponse(_message.Message):
     def __init__(self, shard_id: _Optional[str] = ..., sequence_number: _Optional[str] = ..., duplicate: bool = ..., content_differs: bool = ...) -> None: ...
 
 class PutRecordsEntry(_message.Message):
-    __slots__ = ["after_number", "data", "explicit_hash_key", "number", "partition_key", "range_digest", "shard_id"]
+    __slots__ = ["after_number", "data", "explicit_hash_key", "headers", "number", "partition_key", "range_digest", "shard_id"]
     AFTER_NUMBER_FIELD_NUMBER: _ClassVar[int]
     DATA_FIELD_NUMBER: _ClassVar[int]
     EXPLICIT_HASH_KEY_FIELD_NUMBER: _ClassVar[int]
+    HEADERS_FIELD_NUMBER: _ClassVar[int]
     NUMBER_FIELD_NUMBER: _ClassVar[int]
     PARTITION_KEY_FIELD_NUMBER: _ClassVar[int]
     RANGE_DIGEST_FIELD_NUMBER: _ClassVar[int]
@@ -161,11 +170,12 @@ class PutRecordsEntry(_message.Message):
     after_number: int
     data: bytes
     explicit_hash_key: str
+    headers: _containers.RepeatedCompositeFieldContainer[RecordHeader]
     number: int
     partition_key: str
     range_digest: int
     shard_id: str
-    def __init__(self, data: _Optional[bytes] = ..., partition_key: _Optional[str] = ..., explicit_hash_key: _Optional[str] = ..., number: _Optional[int] = ..., after_number: _Optional[int] = ..., shard_id: _Optional[str] = ..., range_digest: _Optional[int] = ...) -> None: ...
+    def __init__(self, data: _Optional[bytes] = ..., partition_key: _Optional[str] = ..., explicit_hash_key: _Optional[str] = ..., number: _Optional[int] = ..., after_number: _Optional[int] = ..., shard_id: _Optional[str] = ..., range_digest: _Optional[int] = ..., headers: _Optional[_Iterable[_Union[RecordHeader, _Mapping]]] = ...) -> None: ...
 
 class PutRecordsRequest(_message.Message):
     __slots__ = ["batches", "batches_stream_id", "dry_run", "producer", "records", "stream_arn", "stream_id", "stream_name"]
@@ -216,36 +226,44 @@ class PutRecordsResult(_message.Message):
     def __init__(self, shard_id: _Optional[str] = ..., sequence_number: _Optional[str] = ..., error_code: _Optional[str] = ..., error_message: _Optional[str] = ..., duplicate: bool = ..., content_differs: bool = ...) -> None: ...
 
 class Record(_message.Message):
-    __slots__ = ["approximate_arrival_timestamp", "data", "partition_key", "sequence_number"]
+    __slots__ = ["approximate_arrival_timestamp", "data", "headers", "partition_key", "sequence_number"]
     APPROXIMATE_ARRIVAL_TIMESTAMP_FIELD_NUMBER: _ClassVar[int]
     DATA_FIELD_NUMBER: _ClassVar[int]
+    HEADERS_FIELD_NUMBER: _ClassVar[int]
     PARTITION_KEY_FIELD_NUMBER: _ClassVar[int]
     SEQUENCE_NUMBER_FIELD_NUMBER: _ClassVar[int]
     approximate_arrival_timestamp: _timestamp_pb2.Timestamp
     data: bytes
+    headers: _containers.RepeatedCompositeFieldContainer[RecordHeader]
     partition_key: str
     sequence_number: str
-    def __init__(self, sequence_number: _Optional[str] = ..., approximate_arrival_timestamp: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., partition_key: _Optional[str] = ..., data: _Optional[bytes] = ...) -> None: ...
+    def __init__(self, sequence_number: _Optional[str] = ..., approximate_arrival_timestamp: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., partition_key: _Optional[str] = ..., data: _Optional[bytes] = ..., headers: _Optional[_Iterable[_Union[RecordHeader, _Mapping]]] = ...) -> None: ...
 
 class RecordBatch(_message.Message):
-    __slots__ = ["after_number", "data", "data_bytes", "numbers", "partition_key_bytes", "partition_keys", "range_digest", "shard_id"]
+    __slots__ = ["after_number", "compression", "data", "data_bytes", "encoded_records", "numbers", "partition_key_bytes", "partition_keys", "range_digest", "record_count", "shard_id"]
     AFTER_NUMBER_FIELD_NUMBER: _ClassVar[int]
+    COMPRESSION_FIELD_NUMBER: _ClassVar[int]
     DATA_BYTES_FIELD_NUMBER: _ClassVar[int]
     DATA_FIELD_NUMBER: _ClassVar[int]
+    ENCODED_RECORDS_FIELD_NUMBER: _ClassVar[int]
     NUMBERS_FIELD_NUMBER: _ClassVar[int]
     PARTITION_KEYS_FIELD_NUMBER: _ClassVar[int]
     PARTITION_KEY_BYTES_FIELD_NUMBER: _ClassVar[int]
     RANGE_DIGEST_FIELD_NUMBER: _ClassVar[int]
+    RECORD_COUNT_FIELD_NUMBER: _ClassVar[int]
     SHARD_ID_FIELD_NUMBER: _ClassVar[int]
     after_number: int
+    compression: Compression
     data: bytes
     data_bytes: _containers.RepeatedScalarFieldContainer[int]
+    encoded_records: bytes
     numbers: _containers.RepeatedScalarFieldContainer[int]
     partition_key_bytes: _containers.RepeatedScalarFieldContainer[int]
     partition_keys: str
     range_digest: int
+    record_count: int
     shard_id: str
-    def __init__(self, shard_id: _Optional[str] = ..., partition_keys: _Optional[str] = ..., partition_key_bytes: _Optional[_Iterable[int]] = ..., data: _Optional[bytes] = ..., data_bytes: _Optional[_Iterable[int]] = ..., numbers: _Optional[_Iterable[int]] = ..., after_number: _Optional[int] = ..., range_digest: _Optional[int] = ...) -> None: ...
+    def __init__(self, shard_id: _Optional[str] = ..., partition_keys: _Optional[str] = ..., partition_key_bytes: _Optional[_Iterable[int]] = ..., data: _Optional[bytes] = ..., data_bytes: _Optional[_Iterable[int]] = ..., numbers: _Optional[_Iterable[int]] = ..., after_number: _Optional[int] = ..., range_digest: _Optional[int] = ..., encoded_records: _Optional[bytes] = ..., record_count: _Optional[int] = ..., compression: _Optional[_Union[Compression, str]] = ...) -> None: ...
 
 class RecordBatchResult(_message.Message):
     __slots__ = ["first_sequence_number", "records", "shard_id"]
@@ -256,6 +274,28 @@ class RecordBatchResult(_message.Message):
     records: _containers.RepeatedCompositeFieldContainer[PutRecordsResult]
     shard_id: str
     def __init__(self, shard_id: _Optional[str] = ..., first_sequence_number: _Optional[str] = ..., records: _Optional[_Iterable[_Union[PutRecordsResult, _Mapping]]] = ...) -> None: ...
+
+class RecordBlock(_message.Message):
+    __slots__ = ["arrival_ms", "compression", "encoded_records", "first_sequence_number", "record_count"]
+    ARRIVAL_MS_FIELD_NUMBER: _ClassVar[int]
+    COMPRESSION_FIELD_NUMBER: _ClassVar[int]
+    ENCODED_RECORDS_FIELD_NUMBER: _ClassVar[int]
+    FIRST_SEQUENCE_NUMBER_FIELD_NUMBER: _ClassVar[int]
+    RECORD_COUNT_FIELD_NUMBER: _ClassVar[int]
+    arrival_ms: int
+    compression: Compression
+    encoded_records: bytes
+    first_sequence_number: str
+    record_count: int
+    def __init__(self, first_sequence_number: _Optional[str] = ..., arrival_ms: _Optional[int] = ..., record_count: _Optional[int] = ..., compression: _Optional[_Union[Compression, str]] = ..., encoded_records: _Optional[bytes] = ...) -> None: ...
+
+class RecordHeader(_message.Message):
+    __slots__ = ["name", "value"]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    VALUE_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    value: bytes
+    def __init__(self, name: _Optional[str] = ..., value: _Optional[bytes] = ...) -> None: ...
 
 class ReleaseProducerRequest(_message.Message):
     __slots__ = ["epoch", "producer_id", "stream_arn", "stream_id", "stream_name"]
@@ -288,21 +328,24 @@ class StartingPosition(_message.Message):
     def __init__(self, type: _Optional[_Union[ShardIteratorType, str]] = ..., sequence_number: _Optional[str] = ..., timestamp: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., is_checkpoint: bool = ...) -> None: ...
 
 class SubscribeToShardEvent(_message.Message):
-    __slots__ = ["child_shards", "continuation_sequence_number", "millis_behind_latest", "records", "skipped_expired_records"]
+    __slots__ = ["blocks", "child_shards", "continuation_sequence_number", "millis_behind_latest", "records", "skipped_expired_records"]
+    BLOCKS_FIELD_NUMBER: _ClassVar[int]
     CHILD_SHARDS_FIELD_NUMBER: _ClassVar[int]
     CONTINUATION_SEQUENCE_NUMBER_FIELD_NUMBER: _ClassVar[int]
     MILLIS_BEHIND_LATEST_FIELD_NUMBER: _ClassVar[int]
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     SKIPPED_EXPIRED_RECORDS_FIELD_NUMBER: _ClassVar[int]
+    blocks: _containers.RepeatedCompositeFieldContainer[RecordBlock]
     child_shards: _containers.RepeatedCompositeFieldContainer[ChildShard]
     continuation_sequence_number: str
     millis_behind_latest: int
     records: _containers.RepeatedCompositeFieldContainer[Record]
     skipped_expired_records: bool
-    def __init__(self, records: _Optional[_Iterable[_Union[Record, _Mapping]]] = ..., continuation_sequence_number: _Optional[str] = ..., millis_behind_latest: _Optional[int] = ..., child_shards: _Optional[_Iterable[_Union[ChildShard, _Mapping]]] = ..., skipped_expired_records: bool = ...) -> None: ...
+    def __init__(self, records: _Optional[_Iterable[_Union[Record, _Mapping]]] = ..., continuation_sequence_number: _Optional[str] = ..., millis_behind_latest: _Optional[int] = ..., child_shards: _Optional[_Iterable[_Union[ChildShard, _Mapping]]] = ..., skipped_expired_records: bool = ..., blocks: _Optional[_Iterable[_Union[RecordBlock, _Mapping]]] = ...) -> None: ...
 
 class SubscribeToShardRequest(_message.Message):
-    __slots__ = ["consumer_arn", "dry_run", "gather_ms", "shard_id", "starting_position", "stream_arn", "stream_id", "stream_name"]
+    __slots__ = ["accepts_blocks", "consumer_arn", "dry_run", "gather_ms", "shard_id", "starting_position", "stream_arn", "stream_id", "stream_name"]
+    ACCEPTS_BLOCKS_FIELD_NUMBER: _ClassVar[int]
     CONSUMER_ARN_FIELD_NUMBER: _ClassVar[int]
     DRY_RUN_FIELD_NUMBER: _ClassVar[int]
     GATHER_MS_FIELD_NUMBER: _ClassVar[int]
@@ -311,6 +354,7 @@ class SubscribeToShardRequest(_message.Message):
     STREAM_ARN_FIELD_NUMBER: _ClassVar[int]
     STREAM_ID_FIELD_NUMBER: _ClassVar[int]
     STREAM_NAME_FIELD_NUMBER: _ClassVar[int]
+    accepts_blocks: bool
     consumer_arn: str
     dry_run: bool
     gather_ms: int
@@ -319,7 +363,10 @@ class SubscribeToShardRequest(_message.Message):
     stream_arn: str
     stream_id: str
     stream_name: str
-    def __init__(self, stream_name: _Optional[str] = ..., stream_arn: _Optional[str] = ..., shard_id: _Optional[str] = ..., starting_position: _Optional[_Union[StartingPosition, _Mapping]] = ..., consumer_arn: _Optional[str] = ..., stream_id: _Optional[str] = ..., dry_run: bool = ..., gather_ms: _Optional[int] = ...) -> None: ...
+    def __init__(self, stream_name: _Optional[str] = ..., stream_arn: _Optional[str] = ..., shard_id: _Optional[str] = ..., starting_position: _Optional[_Union[StartingPosition, _Mapping]] = ..., consumer_arn: _Optional[str] = ..., stream_id: _Optional[str] = ..., dry_run: bool = ..., gather_ms: _Optional[int] = ..., accepts_blocks: bool = ...) -> None: ...
+
+class Compression(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
 
 class ShardIteratorType(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []

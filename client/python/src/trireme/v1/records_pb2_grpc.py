@@ -67,10 +67,10 @@ class RecordsServicer(object):
 
     def PutRecords(self, request, context):
         """Writes up to 500 records, or 5,000 with `batches`, with a total of 10 MiB
-        including their keys. If any record is malformed or too large, the call
-        fails and writes nothing. Otherwise each record succeeds or fails
-        separately, so check every result. The records that are written to one
-        shard keep their order.
+        including their keys and headers, before compression. If any record is
+        malformed or too large, the call fails and writes nothing. Otherwise each
+        record succeeds or fails separately, so check every result. The records
+        that are written to one shard keep their order.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "proto/common/records/batch_compression.h"
 #include "server/base/api/replica_tasks.h"
-#include "storage/base/batch_compression.h"
 #include "tests/unit/server/base/encryption/encrypted_stream_fixture.h"
 #include "tests/unit/storage/sample_bytes.h"
 

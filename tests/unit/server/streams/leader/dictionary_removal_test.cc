@@ -7,8 +7,8 @@
 #include <string>
 #include <utility>
 
+#include "proto/common/records/batch_compression.h"
 #include "server/base/encryption/record_encryption.h"
-#include "storage/base/batch_compression.h"
 #include "tests/unit/server/base/encryption/encrypted_stream_fixture.h"
 #include "tests/unit/storage/sample_bytes.h"
 

@@ -1,10 +1,11 @@
-#include "storage/base/batch_compression.h"
+#include "proto/common/records/batch_compression.h"
 
 #include <zstd.h>
 #include <zstd_errors.h>
 
 #include "absl/strings/str_cat.h"
 #include "proto/common/check.h"
+#include "proto/common/records/compressed_record.h"
 
 namespace trireme {
 namespace {
@@ -36,7 +37,7 @@ absl::string_view Compressor::Compress(absl::string_view bytes,
   if (context_ == nullptr) {
     context_.reset(ZSTD_createCCtx());
     CHECK(context_ != nullptr, "out of memory");
-    ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_compressionLevel, kZstdLevel);
+    ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_compressionLevel, level_);
     ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_checksumFlag,
                            use_ == Use::kStorage ? 1 : 0);
   }
@@ -50,7 +51,7 @@ absl::string_view Compressor::Compress(absl::string_view bytes,
   return {room->data(), size};
 }
 
-bool BatchCompressor::Skips(StreamId stream) {
+bool BatchCompressor::Skips(uint32_t stream) {
   const auto found = skips_left_.find(stream);
   if (found == skips_left_.end()) return false;
   if (--found->second == 0) skips_left_.erase(found);
@@ -58,7 +59,7 @@ bool BatchCompressor::Skips(StreamId stream) {
 }
 
 std::string BatchCompressor::Compress(
-    StreamId stream, std::span<const absl::string_view> pieces) {
+    uint32_t stream, std::span<const absl::string_view> pieces) {
   if (Skips(stream)) return {};
   absl::string_view batch = pieces.front();
   if (pieces.size() > 1) {
@@ -83,16 +84,37 @@ std::optional<uint32_t> ExpandedBytes(absl::string_view compressed) {
   return static_cast<uint32_t>(bytes);
 }
 
+// RFC 8878, section 3.1.1.1.
+bool IsPortableFrame(absl::string_view compressed) {
+  if (!MayBeCompressed(compressed) ||
+      ZSTD_findFrameCompressedSize(compressed.data(), compressed.size()) !=
+          compressed.size())
+    return false;
+  constexpr uint8_t kSingleSegment = 0x20;  // The window is the content's size.
+  constexpr uint8_t kDictionaryBits = 0x03;
+  const auto descriptor = static_cast<uint8_t>(compressed[4]);
+  if ((descriptor & kDictionaryBits) != 0) return false;
+  if ((descriptor & kSingleSegment) != 0) return true;
+  const auto window = static_cast<uint8_t>(compressed[5]);
+  const uint64_t base = uint64_t{1024} << (window >> 3U);
+  return base + base / 8 * (window & 7U) <= kExpandedBatchBytesMax;
+}
+
+absl::Status ExpandBatch(absl::string_view compressed, std::span<char> out,
+                         const ZSTD_DDict* dictionary) {
+  const size_t size = ZSTD_decompress_usingDDict(
+      ThreadDecompressor(), out.data(), out.size(), compressed.data(),
+      compressed.size(), dictionary);
+  if (ZSTD_isError(size)) return CannotExpand(ZSTD_getErrorName(size));
+  return size == out.size() ? absl::OkStatus() : CannotExpand("wrong size");
+}
+
 absl::Status ExpandBatch(absl::string_view compressed, std::string* out,
                          size_t offset, const ZSTD_DDict* dictionary) {
   const std::optional<uint32_t> bytes = ExpandedBytes(compressed);
   if (!bytes.has_value()) return CannotExpand("invalid header");
   out->resize(offset + *bytes);
-  const size_t size = ZSTD_decompress_usingDDict(
-      ThreadDecompressor(), out->data() + offset, *bytes, compressed.data(),
-      compressed.size(), dictionary);
-  if (ZSTD_isError(size)) return CannotExpand(ZSTD_getErrorName(size));
-  return size == *bytes ? absl::OkStatus() : CannotExpand("wrong size");
+  return ExpandBatch(compressed, std::span(*out).subspan(offset), dictionary);
 }
 
 }  // namespace trireme

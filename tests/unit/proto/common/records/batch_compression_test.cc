@@ -1,4 +1,4 @@
-#include "storage/base/batch_compression.h"
+#include "proto/common/records/batch_compression.h"
 
 #include <array>
 #include <string>
@@ -14,14 +14,14 @@ namespace {
 
 std::string CompressOne(BatchCompressor& compressor, uint32_t stream,
                         absl::string_view batch) {
-  return compressor.Compress(StreamId(stream), std::array{batch});
+  return compressor.Compress(stream, std::array{batch});
 }
 
 TEST(BatchCompressorTest, PiecesExpandToTheirConcatenation) {
   const std::string first = TextBytes(9'000, 1);
   const std::string second = TextBytes(5'000, 2);
   const std::string frame = BatchCompressor().Compress(
-      StreamId(1), std::array<absl::string_view, 2>{first, second});
+      1, std::array<absl::string_view, 2>{first, second});
   EXPECT_LT(frame.size(), 7'000U);
   EXPECT_EQ(ExpandedBytes(frame), 14'000U);
   std::string out = "header and more";
