@@ -1,87 +1,49 @@
 package trireme
 
 import (
-	"math/big"
-	"strings"
+	"iter"
+	"slices"
 
 	pb "trireme.dev/trireme/triremev1"
 )
 
 const outOfOrder = "OutOfOrderProducerNumberException"
 
-// The distance between the sequence numbers of consecutive records.
-var sequenceStep = new(big.Int).Lsh(big.NewInt(1), 80)
-
 // batch is the records of one PutRecords request.
 type batch struct {
 	wave         *wave
 	records      []pendingRecord // Those that are not settled yet.
-	layout       *layout         // With one, it can be sent in the compact form.
-	runLengths   []int
-	size         int
+	layout       *layout         // With one, it is sent in the compact form.
+	bytes        int             // Of the encoded records, before any was settled.
+	hasHeaders   bool
 	endsWave     bool
 	mayBeWritten bool // An attempt had an unknown outcome.
 }
 
-// wireBytes is about the size of its request.
-func (b *batch) wireBytes() (bytes int) {
-	for _, record := range b.records {
-		bytes += len(record.PartitionKey) + len(record.Data) + 16
-	}
-	return bytes
-}
-
-func (b *batch) fill(request *pb.PutRecordsRequest) *pb.PutRecordsRequest {
-	for _, record := range b.records {
-		request.Records = append(request.Records, record.PutRecordsEntry)
-	}
-	return request
-}
-
-// fillCompactly gets each shard's newest number that is in flight.
-func (b *batch) fillCompactly(request *pb.PutRecordsRequest, lastNumbers map[string]uint64) *pb.PutRecordsRequest {
-	if b.layout == nil {
-		return b.fill(request)
-	}
-	request.BatchesStreamId, b.runLengths = b.layout.streamID, nil
-	data := make([]byte, 0, b.size-len(b.records)*recordOverheadBytes)
-	for rest := b.records; len(rest) > 0; {
-		shard := rest[0].shard
-		id := shard.id
-		run := &pb.RecordBatch{ShardId: id, RangeDigest: shard.rangeDigest, AfterNumber: lastNumbers[id], Data: data}
-		var keys strings.Builder
-		for ; len(rest) > 0 && rest[0].shard == shard; rest = rest[1:] {
-			record := rest[0]
-			keys.WriteString(record.PartitionKey)
-			run.PartitionKeyBytes = append(run.PartitionKeyBytes, uint32(len(record.PartitionKey)))
-			run.Data, run.DataBytes = append(run.Data, record.Data...), append(run.DataBytes, uint32(len(record.Data)))
-			run.Numbers, lastNumbers[id] = append(run.Numbers, record.Number), record.Number
-		}
-		run.PartitionKeys, data = keys.String(), run.Data[len(run.Data):]
-		request.Batches, b.runLengths = append(request.Batches, run), append(b.runLengths, len(run.Numbers))
-	}
-	return request
-}
-
-// resultsOf returns one for each record, in either form of the request.
-func (b *batch) resultsOf(response *pb.PutRecordsResponse) []*pb.PutRecordsResult {
-	results := response.Records
-	for i, run := range response.Batches {
-		number, isWhole := new(big.Int).SetString(run.FirstSequenceNumber, 10)
-		if results = append(results, run.Records...); !isWhole || i >= len(b.runLengths) {
-			continue
-		}
-		unread := &pb.PutRecordsResult{}
-		for range b.runLengths[i] {
-			result := unread
-			if len(results) < len(b.records) && b.records[len(results)].done != nil {
-				result = &pb.PutRecordsResult{ShardId: run.ShardId, SequenceNumber: number.String()}
+// runs yields the records of each shard.
+func (b *batch) runs() iter.Seq[[]pendingRecord] {
+	return func(yield func([]pendingRecord) bool) {
+		for rest := b.records; len(rest) > 0; {
+			count := 1
+			for count < len(rest) && rest[count].shard == rest[0].shard {
+				count++
 			}
-			results = append(results, result)
-			number.Add(number, sequenceStep)
+			if !yield(rest[:count]) {
+				return
+			}
+			rest = rest[count:]
 		}
 	}
-	return results
+}
+
+func (b *batch) needs() support {
+	switch {
+	case b.hasHeaders:
+		return supportsHeaders
+	case b.layout != nil:
+		return supportsEncoding
+	}
+	return supportsColumns
 }
 
 func isRetried(code string) bool {
@@ -94,33 +56,73 @@ func isRetried(code string) bool {
 
 // settle keeps the records that must be sent again, and returns the first reason.
 func (b *batch) settle(response *pb.PutRecordsResponse) (first *Error) {
-	results := b.resultsOf(response)
-	if len(results) != len(b.records) {
+	runs, results := [][]pendingRecord{b.records}, []*pb.RecordBatchResult{{Records: response.Records}}
+	if b.layout != nil {
+		runs, results = slices.Collect(b.runs()), response.Batches
+	}
+	covers := func(run []pendingRecord, result *pb.RecordBatchResult) bool {
+		return len(result.Records) == len(run) || len(result.Records) == 0 && isSequenceNumber(result.FirstSequenceNumber)
+	}
+	if !slices.EqualFunc(runs, results, covers) {
 		b.mayBeWritten = true
 		return unknown("a response has the wrong number of results")
 	}
-	var kept []pendingRecord
-	for i, result := range results {
-		callback := b.records[i].done
-		if result.ErrorCode == "" {
-			if callback != nil {
-				callback(PutResult{result.ShardId, result.SequenceNumber}, nil)
+	b.records = nil
+	for i, run := range runs {
+		if len(results[i].Records) == 0 {
+			b.acknowledge(run, results[i])
+		}
+		for j, result := range results[i].Records {
+			if failure := b.settleRecord(run[j], result); first == nil {
+				first = failure
 			}
-			continue
-		}
-		failure := newError(result.ErrorCode, result.ErrorMessage)
-		b.mayBeWritten = b.mayBeWritten || failure.isUnknown()
-		if !isRetried(result.ErrorCode) {
-			b.fail(b.records[i], failure)
-			continue
-		}
-		kept = append(kept, b.records[i])
-		if first == nil {
-			first, failure.canRetry = failure, true
 		}
 	}
-	b.records = kept
 	return first
+}
+
+// acknowledge gets records that were written consecutively.
+func (b *batch) acknowledge(run []pendingRecord, result *pb.RecordBatchResult) {
+	var numbers sequenceNumbers
+	for i, record := range run {
+		if done := b.wave.puts[record.place].done; done != nil {
+			if numbers == "" {
+				numbers = numbersFrom(result.FirstSequenceNumber, len(run))
+			}
+			done(PutResult{result.ShardId, numbers.at(i)}, nil)
+		}
+	}
+}
+
+// settleRecord keeps a record that must be sent again, and returns the reason.
+func (b *batch) settleRecord(record pendingRecord, result *pb.PutRecordsResult) *Error {
+	if result.ErrorCode == "" {
+		if done := b.wave.puts[record.place].done; done != nil {
+			done(PutResult{result.ShardId, result.SequenceNumber}, nil)
+		}
+		return nil
+	}
+	failure := newError(result.ErrorCode, result.ErrorMessage)
+	b.mayBeWritten = b.mayBeWritten || failure.isUnknown()
+	if !isRetried(result.ErrorCode) {
+		b.fail(record, failure)
+		return nil
+	}
+	b.records, failure.canRetry = append(b.records, record), true
+	return failure
+}
+
+// giveUpHeaders keeps only the records without headers.
+func (b *batch) giveUpHeaders(failure *Error) {
+	records := b.records
+	b.records, b.hasHeaders = nil, false
+	for _, record := range records {
+		if b.wave.record(record.place).headerCount() > 0 {
+			b.fail(record, failure)
+		} else {
+			b.records = append(b.records, record)
+		}
+	}
 }
 
 func (b *batch) giveUp(failure *Error) {
@@ -134,9 +136,10 @@ func (b *batch) fail(record pendingRecord, failure *Error) {
 	if b.mayBeWritten && !failure.isUnknown() {
 		failure = unknown("an attempt may have succeeded, and then: %v", failure)
 	}
-	b.wave.fail(record.by, failure)
-	if record.done != nil {
-		record.done(PutResult{}, failure)
+	call := b.wave.puts[record.place]
+	b.wave.fail(call.by, failure)
+	if call.done != nil {
+		call.done(PutResult{}, failure)
 	}
 }
 

@@ -59,13 +59,14 @@ func (w *worker) dueCheckpoints(leases []*lease) (due []*lease, request *pb.Chec
 	defer w.mu.Unlock()
 	request = &pb.CheckpointRequest{Worker: w.identity}
 	for _, l := range leases {
-		if w.leases[l.shardID] != l || !l.isFinished && l.processed == l.checkpointed {
+		processed, _ := l.progress()
+		if w.leases[l.shardID] != l || !l.isFinished && processed == l.checkpointed {
 			continue
 		}
 		at := &pb.ShardPosition{Kind: pb.ShardPosition_SHARD_END}
 		if !l.isFinished {
 			at.Kind = pb.ShardPosition_SEQUENCE_NUMBER
-			at.SequenceNumber, at.SubSequenceNumber = l.processed.number, l.processed.sub
+			at.SequenceNumber, at.SubSequenceNumber = processed.number, processed.sub
 		}
 		due = append(due, l)
 		request.Checkpoints = append(request.Checkpoints,

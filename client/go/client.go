@@ -207,9 +207,14 @@ func (s *stream) RecvMsg(message any) error {
 
 // receive also treats silence and the regular end of the call as failures.
 func (s *stream) receive(message any, timeout time.Duration) *Error {
+	return s.within(timeout, func() error { return s.RecvMsg(message) })
+}
+
+// within ends the call if wait, which returns an error of RecvMsg, takes too long.
+func (s *stream) within(timeout time.Duration, wait func() error) *Error {
 	silent := func() *Error { return unknown("%s has stopped responding", s.address) }
 	watchdog := time.AfterFunc(timeout, func() { s.end(silent()) })
-	err := s.RecvMsg(message)
+	err := wait()
 	isInTime := watchdog.Stop()
 	failure, isFailure := err.(*Error)
 	switch {

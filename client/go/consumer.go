@@ -74,7 +74,6 @@ func (c *Client) consume(ctx context.Context, stream, group string, batchLength 
 		batchLength: batchLength,
 		handle:      handle,
 		beatNow:     make(chan struct{}, 1),
-		renewed:     make(chan struct{}),
 		leases:      map[string]*lease{},
 		ending:      map[string]chan struct{}{},
 		joinRequest: &pb.JoinConsumerGroupRequest{

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 
 	pb "trireme.dev/trireme/triremev1"
 )
@@ -23,9 +24,13 @@ type lease struct {
 	lose, revoke   context.CancelCauseFunc
 
 	// Guarded by worker.mu.
-	processed, checkpointed position
-	isHandling              bool
-	isFinished              bool // The whole shard is processed.
+	checkpointed position
+	isFinished   bool // The whole shard is processed.
+
+	// These change for each record, so the shards do not share their lock.
+	mu         sync.Mutex
+	processed  position
+	isHandling bool
 }
 
 func newLease(w *worker, granted *pb.WorkerLease) *lease {
@@ -90,8 +95,11 @@ func (l *lease) reportLoss() {
 	}
 }
 
-func (l *lease) process(records []Record) error {
-	for batch := range slices.Chunk(records, l.worker.batchLength) {
+func (l *lease) process(list *recordList) error {
+	if l.worker.batchLength == 1 { // The handler gets copies.
+		defer list.recycle()
+	}
+	for batch := range slices.Chunk(list.records, l.worker.batchLength) {
 		if err := l.beginHandling(); err != nil {
 			return err
 		}
@@ -112,15 +120,16 @@ func (l *lease) process(records []Record) error {
 func (l *lease) beginHandling() error {
 	w := l.worker
 	for l.reading.Err() == nil && w.working.Err() == nil {
-		w.mu.Lock()
-		isValid, renewed := w.isValidLocked() && l.owned.Err() == nil, w.renewed
+		term := w.term.Load()
+		l.mu.Lock()
+		isValid := term.isValid() && l.owned.Err() == nil
 		l.isHandling = isValid
-		w.mu.Unlock()
+		l.mu.Unlock()
 		if isValid {
 			return nil
 		}
 		select {
-		case <-renewed:
+		case <-term.renewed:
 		case <-l.reading.Done():
 		}
 	}
@@ -128,10 +137,16 @@ func (l *lease) beginHandling() error {
 }
 
 func (l *lease) advance(to position) error {
-	l.worker.mu.Lock()
-	defer l.worker.mu.Unlock()
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	l.processed, l.isHandling = to, false
 	return nil
+}
+
+func (l *lease) progress() (processed position, isHandling bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.processed, l.isHandling
 }
 
 func (l *lease) handOff() {

@@ -1,7 +1,6 @@
 package trireme
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"math/big"
@@ -10,15 +9,13 @@ import (
 	"sync"
 	"time"
 	"unicode/utf8"
-
-	pb "trireme.dev/trireme/triremev1"
 )
 
 const (
 	waveBytesMax        = 8 << 20
 	waveRecordsMax      = 8000
 	recordBytesMax      = 10 << 20
-	recordOverheadBytes = 256
+	recordOverheadBytes = 64
 	keyCharactersMax    = 256
 	closeGrace          = 10 * time.Second
 )
@@ -31,6 +28,9 @@ type Message struct {
 	Data []byte
 	// HashKey, from 0 to 2^128 - 1, takes the place of the key's hash.
 	HashKey *big.Int
+	// Headers keep their order. Until all nodes run release 0.5 or later, a record
+	// that has any fails with [ErrInUse].
+	Headers []Header
 }
 
 // PutResult is where a record is stored.
@@ -49,6 +49,12 @@ type ProducerOptions struct {
 	// DeliveryTimeout is for how long a record is retried while no other record is
 	// acknowledged. The default is 2 minutes.
 	DeliveryTimeout time.Duration
+	// DisableCompression saves the producer's CPU time, and leaves the compression to
+	// the nodes. Readers get the same records either way.
+	DisableCompression bool
+	// CompressionLevel is a zstd level. The default is 1. The encoder has four
+	// speeds, which begin at the levels 1, 3, 6 and 10.
+	CompressionLevel int
 }
 
 // Producer writes each record exactly once, and those of a key in the order of
@@ -70,38 +76,6 @@ type Producer struct {
 	isClosed bool
 	failures ledger
 }
-
-// wave is the records that were put while the sender was busy with earlier ones.
-type wave struct {
-	records   []pendingRecord
-	size      int
-	openUntil time.Time // Its timeout counts from then.
-	isSealed  bool
-	failures  []callerFailures
-	done      chan struct{} // It is closed when all callbacks have returned.
-}
-
-// callerFailures is consecutive failures of one caller's records.
-type callerFailures struct {
-	DeliveryError
-	by caller
-}
-
-func (w *wave) fail(by caller, failure *Error) {
-	if len(w.failures) == 0 || w.failures[len(w.failures)-1].by != by {
-		w.failures = append(w.failures, callerFailures{by: by})
-	}
-	w.failures[len(w.failures)-1].add(DeliveryError{1, failure})
-}
-
-type pendingRecord struct {
-	*pb.PutRecordsEntry
-	done  Callback
-	by    caller
-	shard *openShard // By the layout of its batch.
-}
-
-func (r pendingRecord) size() int { return len(r.PartitionKey) + len(r.Data) + recordOverheadBytes }
 
 // NewProducer returns a producer that you must close. The options may be nil.
 func (c *Client) NewProducer(stream string, options *ProducerOptions) *Producer {
@@ -126,8 +100,11 @@ func (c *Client) NewProducer(stream string, options *ProducerOptions) *Producer 
 	return p
 }
 
+// contentBytes is what the limits count.
+func (m *Message) contentBytes() int { return len(m.Key) + len(m.Data) + encodedBytes(m.Headers) }
+
 func (m *Message) check() *Error {
-	switch size := len(m.Key) + len(m.Data); {
+	switch size := m.contentBytes(); {
 	case !utf8.ValidString(m.Key):
 		return invalid("the key %q is not UTF-8", m.Key)
 	case len(m.Key) > keyCharactersMax && utf8.RuneCountInString(m.Key) > keyCharactersMax:
@@ -137,6 +114,8 @@ func (m *Message) check() *Error {
 		return invalid("the hash key is %v; it must be 0 to 2^128 - 1", m.HashKey)
 	case size > recordBytesMax:
 		return invalid("the record has %d bytes; the limit is %d", size, recordBytesMax)
+	case len(m.Headers) > 0:
+		return checkHeaders(m.Headers)
 	}
 	return nil
 }
@@ -148,16 +127,13 @@ func (p *Producer) Put(ctx context.Context, message Message, done Callback) erro
 	if failure := message.check(); failure != nil {
 		return failure
 	}
-	record := pendingRecord{done: done, by: callerOf(ctx)}
-	record.PutRecordsEntry = &pb.PutRecordsEntry{PartitionKey: message.Key, Data: bytes.Clone(message.Data)}
 	if message.Key == "" {
-		record.PartitionKey = strconv.FormatUint(rand.Uint64(), 36)
+		message.Key = strconv.FormatUint(rand.Uint64(), 36)
 	}
-	if message.HashKey != nil {
-		record.ExplicitHashKey = message.HashKey.String()
-	}
+	bytes, by := message.contentBytes(), callerOf(ctx)
+	size := bytes + recordOverheadBytes
 	p.mu.Lock()
-	for !p.isClosed && len(p.waves) > 0 && p.bytes+record.size() > p.options.BufferBytes {
+	for !p.isClosed && len(p.waves) > 0 && p.bytes+size > p.options.BufferBytes {
 		oldest := p.waves[0].done
 		p.mu.Unlock()
 		select {
@@ -171,23 +147,30 @@ func (p *Producer) Put(ctx context.Context, message Message, done Callback) erro
 	if p.isClosed {
 		return closed("producer")
 	}
-	w := p.openWave()
-	w.records = append(w.records, record)
-	w.size += record.size()
-	p.bytes += record.size()
+	p.openWave().add(&message, bytes, done, by)
+	p.bytes += size
 	return nil
 }
 
 func (p *Producer) openWave() *wave {
-	if len(p.waves) > 0 {
-		last := p.waves[len(p.waves)-1]
-		if !last.isSealed && len(last.records) < waveRecordsMax && time.Until(last.openUntil) > 0 &&
+	if last := p.newestLocked(); last != nil {
+		if !last.isSealed && len(last.puts) < waveRecordsMax &&
 			last.size < min(p.options.BufferBytes/4, waveBytesMax) {
 			return last
 		}
 		last.isSealed = true
 	}
-	next := &wave{openUntil: time.Now().Add(p.options.DeliveryTimeout / 10), done: make(chan struct{})}
+	openFor := p.options.DeliveryTimeout / 10
+	next := &wave{
+		contents:  spareContents.Get().(*contents),
+		openUntil: time.Now().Add(openFor),
+		done:      make(chan struct{}),
+	}
+	next.sealer = time.AfterFunc(openFor, func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		next.isSealed = true
+	})
 	p.waves = append(p.waves, next)
 	signal(p.wake)
 	return next
@@ -284,6 +267,7 @@ func (p *Producer) take(onlyIfFull bool) *wave {
 	}
 	w := p.waves[p.taken]
 	w.isSealed = true
+	w.sealer.Stop()
 	p.taken++
 	return w
 }
@@ -304,5 +288,6 @@ func (p *Producer) finishOldest() {
 		p.client.config.Logger.Error("trireme: records have failed",
 			"stream", p.stream, "count", failed.Count, "error", failed.First)
 	}
+	w.recycle()
 	close(w.done)
 }

@@ -3,9 +3,8 @@ package trireme
 import (
 	"bytes"
 	"crypto/md5"
-	"iter"
 	"math/big"
-	"sync"
+	"slices"
 	"time"
 
 	"github.com/klauspost/compress/zstd"
@@ -28,7 +27,8 @@ const (
 	compressionRatioMax  = 1000
 )
 
-// Record is a record as its producer has put it.
+// Record is a record as its producer has put it. You may keep it, but it shares its
+// memory with up to 1 MiB of other records, so copy what you keep for long.
 type Record struct {
 	Key            string
 	Data           []byte
@@ -37,6 +37,8 @@ type Record struct {
 	// The records of an aggregate share their sequence number.
 	SubSequenceNumber uint64
 	ArrivalTime       time.Time
+	// Headers is nil if there are none. The records of an aggregate share them.
+	Headers []Header
 }
 
 // unpacker turns the stored records of one shard into those that were put.
@@ -47,28 +49,39 @@ type unpacker struct {
 	warn          func(message string, values ...any)
 }
 
-func (u *unpacker) records(all []*pb.Record) iter.Seq[Record] {
-	return func(yield func(Record) bool) {
-		for _, stored := range all {
-			record := Record{
-				Key:            stored.PartitionKey,
-				Data:           u.decompress(stored),
-				ShardID:        u.shardID,
-				SequenceNumber: stored.SequenceNumber,
-				ArrivalTime:    stored.ApproximateArrivalTimestamp.AsTime(),
-			}
-			if aggregate := parseAggregate(record.Data); aggregate != nil {
-				if !u.yieldMembers(record, aggregate, yield) {
-					return
-				}
-			} else if !yield(record) {
-				return
-			}
-		}
+func recordOf(stored *pb.Record) Record {
+	record := Record{
+		Key:            stored.PartitionKey,
+		Data:           stored.Data,
+		SequenceNumber: stored.SequenceNumber,
+		ArrivalTime:    stored.ApproximateArrivalTimestamp.AsTime(),
 	}
+	for _, header := range stored.Headers {
+		record.Headers = append(record.Headers, Header{header.Name, header.Value})
+	}
+	record.Headers = slices.Clip(record.Headers)
+	return record
 }
 
-func (u *unpacker) yieldMembers(record Record, aggregate *pb.AggregatedRecord, yield func(Record) bool) bool {
+// unpack yields the stored record or its members, and returns false once yield has.
+func (u *unpacker) unpack(record *Record, yield func(*Record) bool) bool {
+	record.ShardID = u.shardID
+	if hasMagic(record.Data, zstdMagic) {
+		record.Data = u.decompress(record)
+	}
+	if hasMagic(record.Data, aggregateMagic) {
+		if aggregate := parseAggregate(record.Data); aggregate != nil {
+			return u.yieldMembers(*record, aggregate, yield)
+		}
+	}
+	return yield(record)
+}
+
+func hasMagic(data []byte, magic string) bool {
+	return len(data) >= len(magic) && string(data[:len(magic)]) == magic
+}
+
+func (u *unpacker) yieldMembers(record Record, aggregate *pb.AggregatedRecord, yield func(*Record) bool) bool {
 	keys, members := aggregate.PartitionKeyTable, aggregate.Records
 	first, hasFirst := new(big.Int).SetString(u.hashKeys.GetStartingHashKey(), 10)
 	last, hasLast := new(big.Int).SetString(u.hashKeys.GetEndingHashKey(), 10)
@@ -90,7 +103,7 @@ func (u *unpacker) yieldMembers(record Record, aggregate *pb.AggregatedRecord, y
 				continue
 			}
 		}
-		if !yield(record) {
+		if !yield(&record) {
 			return false
 		}
 	}
@@ -99,8 +112,8 @@ func (u *unpacker) yieldMembers(record Record, aggregate *pb.AggregatedRecord, y
 
 // parseAggregate returns nil unless data is a well-formed aggregate.
 func parseAggregate(data []byte) *pb.AggregatedRecord {
-	body, hasMagic := bytes.CutPrefix(data, []byte(aggregateMagic))
-	if !hasMagic || len(body) <= md5.Size {
+	body, isMarked := bytes.CutPrefix(data, []byte(aggregateMagic))
+	if !isMarked || len(body) <= md5.Size {
 		return nil
 	}
 	body, digest := body[:len(body)-md5.Size], body[len(body)-md5.Size:]
@@ -130,17 +143,17 @@ func parseAggregate(data []byte) *pb.AggregatedRecord {
 }
 
 // decompress leaves a frame that the user has made as it is.
-func (u *unpacker) decompress(stored *pb.Record) []byte {
+func (u *unpacker) decompress(stored *Record) []byte {
 	data := stored.Data
 	var header zstd.Header
-	if !bytes.HasPrefix(data, []byte(zstdMagic)) || header.Decode(data) != nil {
+	if header.Decode(data) != nil {
 		return data
 	}
-	isWanted := u.decompressAll || bytes.HasPrefix(data[header.HeaderSize:], []byte(producerMark))
-	if !isWanted && stored.PartitionKey != aggregateKey {
+	isWanted := u.decompressAll || hasMagic(data[header.HeaderSize:], producerMark)
+	if !isWanted && stored.Key != aggregateKey {
 		return data
 	}
-	content, err := expand(data)
+	content, err := expandRecord(data)
 	if err != nil && isWanted {
 		u.warn("a record stays compressed", "sequence_number", stored.SequenceNumber, "error", err)
 	}
@@ -149,23 +162,4 @@ func (u *unpacker) decompress(stored *pb.Record) []byte {
 		return content
 	}
 	return data
-}
-
-var decoders sync.Pool
-
-func expand(frame []byte) (content []byte, err error) {
-	decoder, isReused := decoders.Get().(*zstd.Decoder)
-	if !isReused {
-		decoder, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1),
-			zstd.WithDecoderMaxMemory(decompressedBytesMax))
-		if err != nil {
-			return nil, err
-		}
-	}
-	defer decoders.Put(decoder)
-	content, err = decoder.DecodeAll(frame, nil)
-	if err == nil && len(content) > len(frame)*compressionRatioMax {
-		return nil, zstd.ErrDecoderSizeExceeded
-	}
-	return content, err
 }

@@ -39,9 +39,10 @@ func frameOf(content []byte, mark string) []byte {
 
 func unpacked(key string, data []byte) (all []string) {
 	u := unpacker{hashKeys: lowerHalf, warn: func(string, ...any) {}}
-	for record := range u.records([]*pb.Record{{PartitionKey: key, Data: data}}) {
+	u.unpack(&Record{Key: key, Data: data}, func(record *Record) bool {
 		all = append(all, string(record.Data))
-	}
+		return true
+	})
 	return all
 }
 

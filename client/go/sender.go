@@ -3,11 +3,12 @@ package trireme
 import (
 	"context"
 	"crypto/rand"
-	"slices"
 	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/protobuf/proto"
 
 	pb "trireme.dev/trireme/triremev1"
 )
@@ -18,6 +19,19 @@ const (
 	putTimeout     = 10 * time.Second
 	releaseTimeout = 2 * time.Second
 	putCallLife    = 5 * time.Minute // Far less than the life of its token.
+	// A node rejects a number that is this far from the oldest one.
+	numberWindow = 1 << 16
+	// The limit of every stream is higher, and so is nginx's default for a request.
+	streamedBytesMax = 768 << 10
+)
+
+// support is what the nodes are known to take. Each value includes the lower ones.
+type support int
+
+const (
+	supportsColumns  support = iota // As release 0.4 does.
+	supportsEncoding                // The node of the last streaming call has said so.
+	supportsHeaders                 // Some were written, so all nodes are upgraded.
 )
 
 // sender sends a producer's batches (docs/internals/client-libraries.md#the-producer).
@@ -28,6 +42,8 @@ type sender struct {
 	id         string
 	batcher    batcher
 	batches    []*batch
+	compressor *compressor
+	support    support
 	retries    *retries
 	uploads    uploads
 	progressAt time.Time
@@ -43,7 +59,7 @@ func newSender(p *Producer) *sender {
 	return &sender{
 		producer:    p,
 		id:          rand.Text(),
-		batcher:     batcher{lastNumbers: map[route]uint64{}},
+		compressor:  newCompressor(&p.options),
 		retries:     p.client.newRetries("a put to " + p.stream),
 		uploads:     uploads{nodes: p.client.nodes, timeout: min(putTimeout, p.options.DeliveryTimeout), perByte: perByteUnknown},
 		isBusy:      make(chan struct{}, 1),
@@ -79,11 +95,11 @@ func (s *sender) removeSettled() {
 	}
 }
 
-func (s *sender) forgetLayout() {
-	s.layout.Store(nil)
-	for _, b := range s.batches {
-		b.layout = nil
+func (s *sender) forgetLayout(stale *layout) {
+	if stale != nil {
+		stale.isStale = true
 	}
+	s.layout.Store(nil)
 	signal(s.isResharded)
 }
 
@@ -91,12 +107,12 @@ func (s *sender) oldestNumber() uint64 {
 	if len(s.batches) == 0 {
 		return s.batcher.lastNumber + 1
 	}
-	return s.batches[0].records[0].Number
+	return s.batches[0].records[0].number
 }
 
-func (s *sender) newRequest() *pb.PutRecordsRequest {
+func (s *sender) newRequest(b *batch, earlier *predecessors) *request {
 	producer := &pb.Producer{ProducerId: s.id, Epoch: 1, OldestNumber: s.oldestNumber(), IsTransient: true}
-	return &pb.PutRecordsRequest{StreamName: s.producer.stream, Producer: producer}
+	return newRequest(&pb.PutRecordsRequest{StreamName: s.producer.stream, Producer: producer}, b, earlier)
 }
 
 // batchAt counts from the oldest batch.
@@ -107,10 +123,15 @@ func (s *sender) batchAt(place int, onlyIfFull bool) *batch {
 		if w == nil {
 			return nil
 		}
-		if len(w.records) > batchRecordsMax || s.batcher.lastNumber == 0 {
+		var shards *layout
+		isBusy := place > 0 || len(w.encoded) >= compressedBytesMin
+		if isBusy {
+			shards = s.layout.Load()
+		}
+		if isBusy || s.batcher.lastNumber == 0 {
 			signal(s.isBusy)
 		}
-		s.batches = append(s.batches, s.batcher.cut(w, s.layout.Load(), s.oldestNumber())...)
+		s.batches = append(s.batches, s.batcher.cut(w, shards)...)
 	}
 	return s.batches[place]
 }
@@ -170,17 +191,56 @@ func (s *sender) settle(b *batch, response *pb.PutRecordsResponse) *Error {
 	return failure
 }
 
+// openStream opens a streaming call, and learns what its node supports.
+func (s *sender) openStream(ctx context.Context) (*stream, *Error) {
+	call, failure := s.producer.client.open(ctx, forUploads, &pb.Records_ServiceDesc.Streams[0],
+		pb.Records_PutRecordsStream_FullMethodName)
+	if failure != nil {
+		return nil, failure
+	}
+	var headers metadata.MD
+	failure = s.uploads.watch(call, 0, func() error {
+		if headers, _ = call.Header(); headers == nil {
+			return call.RecvMsg(new(pb.PutRecordsResponse)) // It gets the call's error.
+		}
+		return nil
+	})
+	if failure != nil {
+		if failure.isUnknown() { // No record was sent.
+			failure = &Error{Reason: notConnected, Message: failure.Message, kind: ErrUnavailable, canRetry: true}
+		}
+		return nil, failure
+	}
+	if s.support = max(s.support, supportsEncoding); headers["trireme-encoded-records"] == nil {
+		s.support = supportsColumns
+	}
+	return call, nil
+}
+
 // putRecords sends no deadline, because a node that is cut off from the others
-// would wait for all of it.
-func (s *sender) putRecords(ctx context.Context, b *batch, response *pb.PutRecordsResponse) *Error {
-	call, failure := s.producer.client.open(ctx, forUploads, &grpc.StreamDesc{},
-		pb.Records_PutRecords_FullMethodName)
+// would wait for all of it. To ask what the node supports takes a round trip.
+func (s *sender) putRecords(ctx context.Context, b *batch, mustAsk bool, response *pb.PutRecordsResponse) *Error {
+	var call *stream
+	var failure *Error
+	if mustAsk {
+		call, failure = s.openStream(ctx)
+	} else {
+		call, failure = s.producer.client.open(ctx, forUploads, &grpc.StreamDesc{},
+			pb.Records_PutRecords_FullMethodName)
+	}
 	if failure != nil {
 		return failure
 	}
 	defer call.end(nil)
-	_ = call.SendMsg(b.fill(s.newRequest())) // It does not block, and await gets its error.
-	return s.uploads.await(call, response, b.wireBytes())
+	if b.hasHeaders && s.support == supportsColumns {
+		return newError("ResourceInUseException", "the record has headers, which the node at "+call.address+
+			" cannot store; upgrade all nodes to release 0.5 or later")
+	}
+	request := s.newRequest(b, newPredecessors())
+	request.finish(s.support, s.compressor)
+	bytes := proto.Size(request.message)
+	_ = request.send(call) // It does not block, and await gets its error.
+	return s.uploads.await(call, response, bytes)
 }
 
 // sendAlone reports whether the batch has succeeded, and many may be in flight.
@@ -193,21 +253,30 @@ func (s *sender) sendAlone(ctx context.Context, b *batch) bool {
 		return false
 	}
 	var response pb.PutRecordsResponse
-	failure := s.putRecords(ctx, b, &response)
-	if failure == nil {
-		if failure = s.settle(b, &response); failure == nil {
-			return response.EnforcesOrder
+	mustAsk := s.support < b.needs()
+	failure := s.putRecords(ctx, b, mustAsk, &response)
+	if failure != nil {
+		s.support = supportsColumns // The next attempt may reach another node.
+	} else if failure = s.settle(b, &response); failure == nil {
+		if b.hasHeaders && response.FailedRecordCount == 0 {
+			s.support = supportsHeaders
 		}
+		return response.EnforcesOrder
 	}
 	b.mayBeWritten = b.mayBeWritten || failure.isUnknown()
 	s.hasLostRequest = s.hasLostRequest || b.mayBeWritten
 	if ctx.Err() != nil {
 		return false
 	}
-	if failure.isTransient() {
+	switch {
+	case failure.isTransient():
 		s.lastError = failure
 		s.retries.pause(ctx, failure)
-	} else {
+	case failure.Is(ErrInUse) && b.hasHeaders:
+		b.giveUpHeaders(failure)
+	case failure.Is(ErrInvalidArgument) && b.layout != nil && !mustAsk:
+		// A node of release 0.4 finds encoded records malformed, so the next attempt asks.
+	default:
 		b.giveUp(failure)
 	}
 	return false
@@ -215,17 +284,14 @@ func (s *sender) sendAlone(ctx context.Context, b *batch) bool {
 
 func (s *sender) nextForStream(inFlight int) *batch {
 	b := s.batchAt(inFlight, inFlight != 1)
-	// A record above its stream's limit would fail the whole call.
-	if b == nil || b.size > batchBytesMax || len(b.records) == 0 {
+	switch {
+	case b == nil || len(b.records) == 0 || b.records[len(b.records)-1].number-s.oldestNumber() >= numberWindow:
 		return nil
-	}
-	// An attempt in the compact form may still arrive, with other predecessors.
-	if b.layout == nil && b.runLengths != nil {
+	// A record that is too large, or has headers too early, would fail the whole call.
+	case b.bytes > streamedBytesMax || b.hasHeaders && s.support < supportsHeaders:
 		return nil
-	}
-	// The compact form keeps the order only among batches of the same layout.
-	isOther := func(earlier *batch) bool { return earlier.layout != b.layout }
-	if b.layout != nil && slices.ContainsFunc(s.batches[:inFlight], isOther) {
+	// Predecessors keep the order only among batches of one layout, whose shards are open.
+	case b.layout != nil && b.layout.isStale || b.layout != s.batches[0].layout:
 		return nil
 	}
 	return b
@@ -236,8 +302,7 @@ func (s *sender) sendMany(ctx context.Context) {
 	if s.nextForStream(0) == nil {
 		return
 	}
-	call, failure := s.producer.client.open(ctx, forUploads, &pb.Records_ServiceDesc.Streams[0],
-		pb.Records_PutRecordsStream_FullMethodName)
+	call, failure := s.openStream(ctx)
 	if failure != nil {
 		return
 	}
@@ -245,7 +310,7 @@ func (s *sender) sendMany(ctx context.Context) {
 	defer call.end(nil)
 	defer close(requests)
 	var inFlight []*batch
-	lastNumbers := map[string]uint64{}
+	earlier := newPredecessors()
 	limit := 1 // Until this call's node has said that it keeps the order.
 	for endsAt, hasFailed := time.Now().Add(putCallLife), false; ; {
 		for !hasFailed && len(inFlight) < limit && time.Now().Before(endsAt) {
@@ -254,7 +319,7 @@ func (s *sender) sendMany(ctx context.Context) {
 				break
 			}
 			inFlight = append(inFlight, b)
-			requests <- sizedRequest{b.fillCompactly(s.newRequest(), lastNumbers), b.wireBytes()}
+			requests <- s.finishConcurrently(s.newRequest(b, earlier))
 		}
 		if len(inFlight) == 0 {
 			return
@@ -275,29 +340,35 @@ func (s *sender) sendMany(ctx context.Context) {
 			failure := s.settle(inFlight[0], response)
 			// Without an earlier failure, the layout has a closed shard.
 			if failure != nil && !hasFailed && failure.Reason == outOfOrder {
-				s.forgetLayout()
+				s.forgetLayout(inFlight[0].layout)
 			}
 			inFlight, hasFailed = inFlight[1:], hasFailed || failure != nil
 		}
 	}
 }
 
-type sizedRequest struct {
-	message *pb.PutRecordsRequest
-	bytes   int
+// finishConcurrently lets the requests in flight be compressed on several cores.
+func (s *sender) finishConcurrently(r *request) <-chan *request {
+	finished, node := make(chan *request, 1), s.support
+	go func() {
+		r.finish(node, s.compressor)
+		finished <- r
+	}()
+	return finished
 }
 
 // pipeline sends and receives on goroutines of its own, because a send can block.
 // It closes the responses when the call breaks.
-func (s *sender) pipeline(call *stream) (chan<- sizedRequest, <-chan *pb.PutRecordsResponse) {
-	requests := make(chan sizedRequest, inFlightMax)
+func (s *sender) pipeline(call *stream) (chan<- <-chan *request, <-chan *pb.PutRecordsResponse) {
+	requests := make(chan (<-chan *request), inFlightMax)
 	responses := make(chan *pb.PutRecordsResponse, inFlightMax)
 	expected := make(chan int, inFlightMax)
 	go func() {
 		defer close(expected)
-		for request := range requests {
-			expected <- request.bytes
-			if call.SendMsg(request.message) != nil {
+		for finished := range requests {
+			request := <-finished
+			expected <- proto.Size(request.message)
+			if request.send(call) != nil {
 				return // The receiver gets the error.
 			}
 		}

@@ -49,7 +49,8 @@ type Subscriber struct {
 // page is records of a shard, or else a position in it, or else its end.
 type page struct {
 	shardID  string
-	records  []Record
+	list     *recordList
+	taken    int // Next has returned so many of the records.
 	passed   position
 	children []*pb.ChildShard
 	isLatest bool // At its end: reading has started at Latest.
@@ -149,7 +150,7 @@ func (s *Subscriber) noteTime(shardID string, start time.Time) {
 
 func (s *Subscriber) add(id string, hashKeys *pb.HashKeyRange, parents []string) *shardReader {
 	reader := s.client.newShardReader(s.stream, id, hashKeys, &s.options.ReaderOptions)
-	reader.deliver = func(records []Record) error { return s.send(page{shardID: id, records: records}) }
+	reader.deliver = func(list *recordList) error { return s.send(page{shardID: id, list: list}) }
 	reader.pass = func(passed position) error { return s.send(page{shardID: id, passed: passed}) }
 	s.known[id], s.waiting = true, append(s.waiting, waitingShard{reader, parents})
 	return reader
@@ -168,8 +169,8 @@ func (s *Subscriber) begin(ctx context.Context, isLatest bool) error {
 		newest := s.ready[len(s.ready)-1]
 		switch {
 		case heard[newest.shardID]:
-		case len(newest.records) > 0:
-			s.noteTime(newest.shardID, newest.records[0].ArrivalTime)
+		case newest.list != nil:
+			s.noteTime(newest.shardID, newest.list.records[0].ArrivalTime)
 		case newest.passed.number != "":
 			s.passed[newest.shardID] = newest.passed
 		}
@@ -222,16 +223,27 @@ func (s *Subscriber) receive(ctx context.Context) error {
 // advance handles the pages before the next record, and reports whether it has one.
 func (s *Subscriber) advance() bool {
 	for ; len(s.ready) > 0; s.ready = s.ready[1:] {
-		switch next := s.ready[0]; {
-		case len(next.records) > 0:
+		switch next := &s.ready[0]; {
+		case next.list != nil && next.taken < len(next.list.records):
 			return true
+		case next.list != nil:
+			s.noteTaken()
+			next.list.recycle()
 		case next.passed.number != "":
 			s.passed[next.shardID] = next.passed
-		case next.records == nil:
-			s.endShard(next)
+		default:
+			s.endShard(*next)
 		}
 	}
 	return false
+}
+
+// noteTaken brings passed up to date, which Next does not do for each record.
+func (s *Subscriber) noteTaken() {
+	if len(s.ready) > 0 && s.ready[0].taken > 0 {
+		current := &s.ready[0]
+		s.passed[current.shardID] = current.list.records[current.taken-1].position()
+	}
 }
 
 func (s *Subscriber) endShard(end page) {
@@ -257,22 +269,22 @@ func (s *Subscriber) endShard(end page) {
 
 // Next waits for the next record. After an error of ctx, you can call it again.
 func (s *Subscriber) Next(ctx context.Context) (Record, error) {
-	if err := cmp.Or(ctx.Err(), context.Cause(s.ctx)); err != nil {
-		return Record{}, err
+	if ctx.Err() != nil || s.ctx.Err() != nil {
+		return Record{}, cmp.Or(ctx.Err(), context.Cause(s.ctx))
 	}
 	for !s.advance() {
 		if err := s.receive(ctx); err != nil {
 			return Record{}, err
 		}
 	}
-	record := s.ready[0].records[0]
-	s.ready[0].records = s.ready[0].records[1:]
-	s.passed[record.ShardID] = record.position()
-	return record, nil
+	current := &s.ready[0]
+	current.taken++
+	return current.list.records[current.taken-1], nil
 }
 
 // Positions returns where to resume after the records that Next has returned.
 func (s *Subscriber) Positions() map[string]string {
+	s.noteTaken()
 	all := maps.Clone(s.positions)
 	for id, passed := range s.passed {
 		all[id] = passed.String()

@@ -33,8 +33,13 @@ type uploads struct {
 	longest atomic.Int64
 }
 
-// await ends the call if the response is overdue, or the node is silent.
+// await gets the response to a request of so many bytes.
 func (u *uploads) await(call *stream, response any, bytes int) *Error {
+	return u.watch(call, bytes, func() error { return call.RecvMsg(response) })
+}
+
+// watch ends the call if wait is overdue, or the node is silent.
+func (u *uploads) watch(call *stream, bytes int, wait func() error) *Error {
 	ctx, stopProbing := context.WithCancel(context.Background())
 	defer stopProbing()
 	var silence atomic.Pointer[Error]
@@ -45,7 +50,7 @@ func (u *uploads) await(call *stream, response any, bytes int) *Error {
 		}
 	}).Stop()
 	began, limit := time.Now(), u.timeout+time.Duration(bytes)*u.perByte
-	failure := call.receive(response, limit)
+	failure := call.within(limit, wait)
 	took := time.Since(began)
 	if bytes >= largeRequestBytes && took < limit {
 		u.longest.Store(max(u.longest.Load(), int64(took)))

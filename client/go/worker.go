@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	pb "trireme.dev/trireme/triremev1"
@@ -25,6 +26,7 @@ type worker struct {
 	stop           context.CancelFunc
 	running        sync.WaitGroup // The goroutines of the leases.
 	checkpointing  sync.Mutex     // A checkpoint must not move backward.
+	term           atomic.Pointer[term]
 
 	// Of the goroutine that sends the heartbeats.
 	joinRequest    *pb.JoinConsumerGroupRequest
@@ -36,13 +38,25 @@ type worker struct {
 	identity   *pb.WorkerHandle // Nil while it is not a member.
 	leases     map[string]*lease
 	ending     map[string]chan struct{} // Closed when a shard's newest goroutine ends.
-	validUntil time.Time
-	renewed    chan struct{} // It is closed and replaced when validUntil moves.
 	isStopping bool
 	failure    error
 }
 
+// term is the time for which the last heartbeat has renewed the leases.
+type term struct {
+	validUntil time.Time
+	renewed    chan struct{} // It is closed when the next term begins.
+}
+
+// isValid also reads the wall clock, which counts the time for which the machine
+// is suspended.
+func (t *term) isValid() bool {
+	now := time.Now()
+	return now.Before(t.validUntil) && now.Round(0).Before(t.validUntil)
+}
+
 func (w *worker) run(ctx context.Context) error {
+	w.term.Store(&term{renewed: make(chan struct{})})
 	if failure := w.join(ctx); failure != nil {
 		return failure
 	}
@@ -190,9 +204,7 @@ func (w *worker) sendHeartbeat() *Error {
 			w.dropLocked(l)
 		}
 	}
-	w.validUntil = sent.Add(w.leaseDuration)
-	close(w.renewed)
-	w.renewed = make(chan struct{})
+	close(w.term.Swap(&term{sent.Add(w.leaseDuration), make(chan struct{})}).renewed)
 	for _, granted := range response.Leases {
 		// Without details, it has ended since the heartbeat was sent.
 		if w.leases[granted.ShardId] == nil && granted.Details != nil && !w.isStopping {
@@ -207,19 +219,15 @@ func (w *worker) sendHeartbeat() *Error {
 	return nil
 }
 
-// isValidLocked also reads the wall clock, which counts the time for which the
-// machine is suspended.
-func (w *worker) isValidLocked() bool {
-	now := time.Now()
-	return now.Before(w.validUntil) && now.Round(0).Before(w.validUntil)
-}
-
 // dropLapsed ends the contexts of handlers that outlast their leases.
 func (w *worker) dropLapsed() {
+	if w.term.Load().isValid() {
+		return
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, l := range w.leases {
-		if l.isHandling && !w.isValidLocked() {
+		if _, isHandling := l.progress(); isHandling {
 			w.dropLocked(l)
 			w.lapsed = append(w.lapsed, l)
 		}
@@ -244,8 +252,9 @@ func (w *worker) startLocked(granted *pb.WorkerLease) {
 	w.leases[l.shardID] = l
 	// A checkpoint of the lapsed lease may still be on its way.
 	for _, old := range w.lapsed {
-		if old.shardID == l.shardID && old.counter == l.counter && old.processed.isAfter(l.done) {
-			l.done, l.processed = old.processed, old.processed
+		processed, _ := old.progress()
+		if old.shardID == l.shardID && old.counter == l.counter && processed.isAfter(l.done) {
+			l.done, l.processed = processed, processed
 		}
 	}
 	// The handler of a lost lease on the same shard may still be running.

@@ -1,0 +1,128 @@
+//go:build unix
+
+// These benchmarks report the CPU time for each record, including that of a node that
+// does almost nothing. They need the directory that tests/bench/package_records.py fills:
+//
+//	TRIREME_SAMPLES=DIRECTORY go test -run '^$' -bench Records
+package trireme
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc"
+
+	pb "trireme.dev/trireme/triremev1"
+)
+
+const benchShards, benchKeys = 4, 997
+
+func cpuTime() time.Duration {
+	var usage syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage) // The arguments are valid.
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+}
+
+// forEachSize measures the function that prepare returns.
+func forEachSize(b *testing.B, name string, prepare func(*testing.B, []Message) func()) {
+	for _, size := range []int{100, 1024} {
+		samples, err := os.ReadFile(filepath.Join(os.Getenv("TRIREME_SAMPLES"), fmt.Sprint("json-", size)))
+		if err != nil {
+			b.Skip(err)
+		}
+		var messages []Message
+		for data := range slices.Chunk(samples, size) {
+			messages = append(messages, Message{Key: "key-" + strconv.Itoa(len(messages)%benchKeys), Data: data})
+		}
+		b.Run(fmt.Sprint(name, "-", size), func(b *testing.B) {
+			run := prepare(b, messages)
+			b.ReportAllocs()
+			b.ResetTimer()
+			began := cpuTime()
+			run()
+			b.ReportMetric(float64(cpuTime()-began)/float64(b.N), "cpu-ns/op")
+		})
+	}
+}
+
+func BenchmarkPutRecords(b *testing.B) {
+	for _, name := range []string{"default", "callback", "uncompressed"} {
+		forEachSize(b, name, func(b *testing.B, messages []Message) func() {
+			node := &fakeNode{shards: benchShards, put: func(*pb.PutRecordsRequest) error { return nil }}
+			producer := node.connect(b).NewProducer("s", &ProducerOptions{DisableCompression: name == "uncompressed"})
+			var done Callback
+			if name == "callback" {
+				done = func(PutResult, error) {}
+			}
+			return func() {
+				ctx := b.Context()
+				for i := range b.N {
+					if err := producer.Put(ctx, messages[i%len(messages)], done); err != nil {
+						b.Fatal(err)
+					}
+				}
+				check(b, producer.Close(ctx))
+			}
+		})
+	}
+}
+
+// backlog returns the client of a node whose shards repeat the messages without end.
+func backlog(b *testing.B, messages []Message) *Client {
+	var blocks []*pb.RecordBlock
+	for some := range slices.Chunk(messages, (256<<10)/len(messages[0].Data)) {
+		blocks = append(blocks, blockOf(0, some...))
+	}
+	send := func(_ *pb.SubscribeToShardRequest, call grpc.ServerStream) (err error) {
+		for i, place := 0, 0; err == nil; {
+			event := new(pb.SubscribeToShardEvent)
+			for range 3 {
+				block := blocks[i%len(blocks)]
+				event.Blocks = append(event.Blocks, &pb.RecordBlock{FirstSequenceNumber: numberOf(place),
+					RecordCount: block.RecordCount, Compression: block.Compression, EncodedRecords: block.EncodedRecords})
+				i, place = i+1, place+int(block.RecordCount)
+			}
+			event.ContinuationSequenceNumber = numberOf(place - 1)
+			err = call.SendMsg(event)
+		}
+		return err
+	}
+	return (&fakeNode{shards: benchShards, subscribe: send}).connect(b)
+}
+
+func BenchmarkReadRecords(b *testing.B) {
+	forEachSize(b, "Next", func(b *testing.B, messages []Message) func() {
+		client := backlog(b, messages)
+		return func() {
+			ctx := b.Context()
+			subscriber, err := client.Subscribe(ctx, "s", nil)
+			for i := 0; i < b.N && err == nil; i++ {
+				_, err = subscriber.Next(ctx)
+			}
+			check(b, err)
+			subscriber.Close()
+		}
+	})
+	for name, length := range map[string]int{"Consume": 1, "ConsumeBatches": readBatchLength} {
+		forEachSize(b, name, func(b *testing.B, messages []Message) func() {
+			client := backlog(b, messages)
+			ctx, stop := context.WithCancel(b.Context())
+			var count atomic.Int64
+			handle := func(_ context.Context, records []Record) error {
+				if count.Add(int64(len(records))) >= int64(b.N) {
+					stop()
+				}
+				return nil
+			}
+			return func() { check(b, client.consume(ctx, "s", "g", length, handle, nil)) }
+		})
+	}
+}
