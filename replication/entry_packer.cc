@@ -31,7 +31,8 @@ void PackRecords(const EntryPacker::Bodies& bodies, int64_t stamp_ms,
     at.record_count = put.record_count;
     packed->parts[i][j] = at;
     at.position += put.record_count;
-    pieces.push_back({shard, put.record_count, put.batch});
+    pieces.push_back(
+        {shard, put.record_count, put.batch, {}, put.expanded_bytes});
     if (put.stamp != nullptr) pieces.back().stamped.push_back({0, put.stamp});
   }
   packed->payload = EncodeRecordsPayload(stamp_ms, pieces, compressor);
@@ -81,6 +82,7 @@ bool EntryPacker::NeedsWorker(const Bodies& bodies) const {
   size_t bytes = 0;
   for (const auto& body : bodies) {
     for (const PutBatch& put : body->puts) {
+      if (put.is_compressed()) continue;
       if (BeginsSealed(put.batch)) break;  // So are the others of its stream.
       bytes += put.batch.size();
     }

@@ -2,6 +2,7 @@
 #ifndef TRIREME_REPLICATION_PROPOSAL_H_
 #define TRIREME_REPLICATION_PROPOSAL_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -11,6 +12,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "storage/base/ids.h"
 #include "storage/base/producer_stamp.h"
@@ -26,8 +28,13 @@ struct PutBatch {
   std::string batch;
   std::shared_ptr<const ProducerStamp> stamp = nullptr;  // Null: none.
   size_t unbundled_bytes = 0;  // UnbundledBytes, if the batch has bundles.
+  uint32_t expanded_bytes = 0;  // 0: `batch` is not compressed.
 
-  // Its first records alone, in so many bytes.
+  bool is_compressed() const { return expanded_bytes > 0; }
+  // The encoded records. They are in `buffer` if the batch is compressed, which
+  // its proposer has checked.
+  absl::string_view Records(std::string* buffer) const;
+  // Its first records alone, in so many bytes without compression.
   PutBatch Front(uint32_t records, size_t bytes) const;
   // About what it takes in an entry, without compression.
   size_t bytes() const;
@@ -54,6 +61,11 @@ struct ProposalBody {
     size_t sum = command.size();
     for (const PutBatch& put : puts) sum += put.bytes();
     return sum;
+  }
+  // A compressed batch cannot be joined with another one of its shard.
+  bool needs_own_entry() const {
+    return !command.empty() ||
+           std::ranges::any_of(puts, &PutBatch::is_compressed);
   }
 };
 

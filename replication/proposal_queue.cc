@@ -47,17 +47,17 @@ std::vector<PendingProposal> ProposalQueue::TakeEntry(
       EndTurn();
       continue;
     }
-    const bool is_command = !body.command.empty();
+    const bool is_alone = body.needs_own_entry();
     bytes += size;
     records += CountRecords(body);
     // A log's end must not look like the start of the next entry.
     const bool fits =
-        !is_command && bytes <= entry_bytes_max && records < kEntryPositionsMax;
+        !is_alone && bytes <= entry_bytes_max && records < kEntryPositionsMax;
     if (!entry.empty() && !fits) break;
     lane.credit -= std::min(lane.credit, size);
     entry.push_back(TakeFirst(&lane));
     if (lane.waiting.empty()) RemoveLane();
-    if (is_command) break;
+    if (is_alone) break;
   }
   return entry;
 }

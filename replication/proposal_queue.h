@@ -26,9 +26,9 @@ class ProposalQueue {
   uint64_t bytes() const { return bytes_; }
   size_t size() const { return size_; }
 
-  // What goes into the next entry: one command, or records up to
-  // `entry_bytes_max` and kEntryPositionsMax, at least of one proposal. Empty
-  // when nothing waits.
+  // What goes into the next entry: one proposal that needs its own, or records
+  // up to `entry_bytes_max` and kEntryPositionsMax, at least of one proposal.
+  // Empty when nothing waits.
   std::vector<PendingProposal> TakeEntry(uint64_t entry_bytes_max);
   // What TakeEntry gave could not be proposed: it comes first again.
   void PutBack(std::vector<PendingProposal> entry);

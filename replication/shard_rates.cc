@@ -64,18 +64,23 @@ ShardRates::Taken ShardRates::TakeFrom(const PutBatch& put,
     shard.limited = limits_.hold_for(put.shard.stream);
   Taken taken{put.record_count, put.batch.size(), absl::ZeroDuration()};
   if (!shard.limited.value_or(true)) return taken;
-  uint64_t bytes = ContentBytes(put.batch);
+  uint64_t bytes =
+      put.is_compressed()
+          ? put.expanded_bytes - put.record_count * kRecordHeaderBytes
+          : ContentBytes(put.batch);
   if (WaitFor(shard, put.record_count, bytes, now) > absl::ZeroDuration()) {
     taken = {};
     bytes = 0;
-    RecordBatchReader reader(put.batch);
+    std::string expanded;
+    const absl::string_view records = put.Records(&expanded);
+    RecordBatchReader reader(records);
     for (RecordView record; reader.Next(&record);) {
       taken.wait =
           WaitFor(shard, taken.records + 1, bytes + ContentBytes(record), now);
       if (taken.wait > absl::ZeroDuration()) break;
       ++taken.records;
       bytes += ContentBytes(record);
-      taken.batch_bytes = put.batch.size() - reader.rest().size();
+      taken.batch_bytes = records.size() - reader.rest().size();
     }
   }
   shard.records.Take(limits_.records, taken.records, now);

@@ -4,8 +4,10 @@
 #include <string>
 #include <utility>
 
+#include "absl/container/flat_hash_set.h"
 #include "absl/numeric/int128.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/records/batch_compression.h"
 #include "replication/transport/report_wire.h"
 #include "storage/base/crc32c.h"
 #include "storage/base/errors.h"
@@ -143,6 +145,7 @@ void EncodeProposal(const ForwardedProposal& proposal,
     encoded->set_stream(put.shard.stream.value());
     encoded->set_shard(put.shard.shard.value());
     encoded->set_record_count(put.record_count);
+    encoded->set_is_compressed(put.is_compressed());
     if (put.stamp != nullptr) EncodeStamp(*put.stamp, encoded->mutable_stamp());
   }
   for (const RateCharge& charge : proposal.body->charges) {
@@ -157,10 +160,13 @@ void EncodeProposal(const ForwardedProposal& proposal,
 
 // What is proposed here ends in the log of every replica, and none could apply
 // a batch that is not what it says: it is looked at before.
-absl::Status CheckPut(const PutBatch& put) {
-  RecordBatchReader reader(put.batch);
+absl::Status CheckPut(const PutBatch& put, absl::string_view batch) {
+  RecordBatchReader reader(batch);
   uint64_t records = 0;
-  for (RecordView record; reader.Next(&record);) ++records;
+  for (RecordView record; reader.Next(&record); ++records) {
+    if (record.is_sealed && put.is_compressed())
+      return absl::InvalidArgumentError("a forwarded frame is encrypted");
+  }
   if (!reader.status().ok() || records == 0 || records != put.record_count) {
     return absl::InvalidArgumentError(
         absl::StrCat("a forwarded batch of ", put.batch.size(), " bytes holds ",
@@ -175,6 +181,33 @@ absl::Status CheckPut(const PutBatch& put) {
         " numbers for ", records, " records"));
   }
   return absl::OkStatus();
+}
+
+absl::StatusOr<PutBatch> DecodePut(v1::PutBatch& wire) {
+  PutBatch put{{StreamId(wire.stream()), ShardIndex(wire.shard())},
+               wire.record_count(),
+               std::move(*wire.mutable_batch())};
+  if (wire.has_stamp()) {
+    put.stamp = std::make_shared<const ProducerStamp>(
+        DecodeStamp(wire.mutable_stamp()));
+  }
+  if (!wire.is_compressed()) {
+    RETURN_IF_ERROR(CheckPut(put, put.batch));
+    put.unbundled_bytes = UnbundledBytes(put.batch);
+    return put;
+  }
+  std::string expanded;
+  if (!ExpandBatch(put.batch, &expanded).ok())
+    return absl::InvalidArgumentError("a forwarded frame is corrupt");
+  put.expanded_bytes = static_cast<uint32_t>(expanded.size());
+  RETURN_IF_ERROR(CheckPut(put, expanded));
+  return put;
+}
+
+bool HasShardTwice(const std::vector<PutBatch>& puts) {
+  absl::flat_hash_set<ShardKey> shards;
+  for (const PutBatch& put : puts) shards.insert(put.shard);
+  return shards.size() < puts.size();
 }
 
 // Arithmetic with more than these would overflow.
@@ -205,16 +238,12 @@ absl::StatusOr<ForwardedProposal> DecodeProposal(v1::ForwardedProposal& wire) {
   uint64_t records = 0;
   body->puts.reserve(static_cast<size_t>(wire.puts_size()));
   for (v1::PutBatch& put : *wire.mutable_puts()) {
-    body->puts.push_back({{StreamId(put.stream()), ShardIndex(put.shard())},
-                          put.record_count(),
-                          std::move(*put.mutable_batch())});
-    if (put.has_stamp()) {
-      body->puts.back().stamp = std::make_shared<const ProducerStamp>(
-          DecodeStamp(put.mutable_stamp()));
-    }
-    RETURN_IF_ERROR(CheckPut(body->puts.back()));
-    body->puts.back().unbundled_bytes = UnbundledBytes(body->puts.back().batch);
+    ASSIGN_OR_RETURN(body->puts.emplace_back(), DecodePut(put));
     records += put.record_count();
+  }
+  if (body->needs_own_entry() && HasShardTwice(body->puts)) {
+    return absl::InvalidArgumentError(
+        "a forwarded proposal with a frame names a shard twice");
   }
   if (records > kEntryPositionsMax) {
     return absl::InvalidArgumentError(

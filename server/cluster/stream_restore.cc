@@ -398,15 +398,17 @@ absl::StatusOr<std::string> StreamRestore::Renew(absl::string_view batch) {
   RecordBatchReader records(batch);
   for (RecordView record; records.Next(&record);) {
     // A record stays encrypted, even if its stream no longer is.
-    if (!record.is_sealed && !IsEncrypted(*kept_)) {
-      if (encryptor.has_value()) encryptor->Finish(&renewed);
-      AppendRecord(record, &renewed);
-      continue;
-    }
+    const bool encrypts = record.is_sealed || IsEncrypted(*kept_);
     if (record.is_sealed) {
       const absl::StatusOr<RecordView> opened = decryptor.Open(record);
       if (!opened.ok()) return ExplainMissingKey(opened.status());
       record = *opened;
+    }
+    if (!record.headers.empty()) RETURN_IF_ERROR(gate_->CheckStoresHeaders());
+    if (!encrypts) {
+      if (encryptor.has_value()) encryptor->Finish(&renewed);
+      AppendRecord(record, &renewed);
+      continue;
     }
     if (!encryptor.has_value()) {
       ASSIGN_OR_RETURN(Encryption encryption, AwaitKey());

@@ -28,18 +28,21 @@ absl::StatusOr<GroupInstall> ReadWithoutBlocks(StateMachine& state,
 // A missing or corrupt object leaves a gap. A store that fails must not pass
 // for records that are lost.
 absl::Status CopyTieredBlocks(const TierReader& tier, TierSpan span,
-                              Counter end,
-                              absl::FunctionRef<bool(const BlockView&)> copy,
+                              Counter end, ShardLog::Take copy,
                               std::vector<LogGap>* gaps) {
   bool wants_more = true;
+  absl::Status copied;
   bool is_in_gap = false;
   while (wants_more && span.from < end) {
     const absl::StatusOr<bool> has_read =
-        tier.Read(span, Patience::kOfScan, [&](const BlockView& block) {
-          span.from = block.last() + 1;
+        tier.Read(span, Patience::kOfScan, [&](const StoredBlock& block) {
+          span.from = block.stored.last() + 1;
           is_in_gap = false;
-          return wants_more = copy(block);
+          const absl::StatusOr<bool> goes_on = copy(block);
+          copied = goes_on.status();
+          return wants_more = goes_on.value_or(false);
         });
+    RETURN_IF_ERROR(copied);
     if (has_read.ok()) {
       wants_more = wants_more && *has_read;
       continue;
@@ -68,13 +71,18 @@ absl::Status CopyIntactBlocks(const StateMachine& state, GroupId group,
     last_ms = block.arrival_ms;
     return chunks->status().ok();
   };
+  std::string expanded;
+  const auto expand = [&](const StoredBlock& stored) -> absl::StatusOr<bool> {
+    ASSIGN_OR_RETURN(const BlockView block, stored.Expand(&expanded));
+    return copy(block);
+  };
   RETURN_IF_ERROR(CopyTieredBlocks(state.tier(),
                                    {{group, log.shard}, next, local_from},
-                                   log.record.next, copy, gaps));
+                                   log.record.next, expand, gaps));
   next = std::max(next, local_from);
   const absl::StatusOr<bool> is_whole = state.shard_log().TryRead(
       group, log.shard, next, std::numeric_limits<size_t>::max(),
-      /*horizon_ms=*/0, copy);
+      /*horizon_ms=*/0, expand);
   if (is_whole.ok()) return chunks->status();
 
   bool is_unlinked = false;

@@ -20,13 +20,14 @@ uint64_t CountStored(const ShardLogs& logs, StreamId stream, const Shard& shard,
   for (const Extent& extent : shard.Extents()) {
     const LogPlace place{extent.group, {stream, extent.log}};
     if (*bytes_left == 0 || !logs.IsHere(place.group)) continue;
-    const auto count = [&](const BlockView& block) -> absl::StatusOr<bool> {
+    const auto count = [&](const StoredBlock& stored) -> absl::StatusOr<bool> {
+      const BlockView& block = stored.stored;
       const Counter first = extent.InShard(block.id.first);
       if (first >= gap.until) return false;
       records += std::min(gap.until, first + block.record_count) -
                  std::max(gap.from, first);
       *bytes_left -=
-          std::min(*bytes_left, block.batch.size() + kGapBlockCostBytes);
+          std::min(*bytes_left, stored.batch_bytes + kGapBlockCostBytes);
       return *bytes_left > 0;
     };
     // Whatever goes wrong, the result stays a lower bound.

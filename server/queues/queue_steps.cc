@@ -33,9 +33,11 @@ absl::Status QueueSteps::Read(const LogPlace& place, TakeBatch take) {
   while (true) {
     std::vector<std::pair<Counter, std::string>> blocks;
     ShardState at;
-    const auto keep = [&blocks](const BlockView& block) {
+    std::string expanded;
+    const auto keep = [&](const StoredBlock& stored) -> absl::StatusOr<bool> {
+      ASSIGN_OR_RETURN(const BlockView block, stored.Expand(&expanded));
       blocks.emplace_back(block.id.first + block.record_count, block.batch);
-      return absl::StatusOr<bool>(true);
+      return true;
     };
     ASSIGN_OR_RETURN(const bool is_whole,
                      logs_->TryRead(place, next, kJournalReadBytes,

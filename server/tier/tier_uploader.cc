@@ -35,12 +35,19 @@ class TierUploader::Slice {
         on_object_(on_object) {}
 
   absl::Status AddLog(const Stream& stream, const ShardChange& log) {
-    const bool has_exact_links =
-        uploader_.state_->catalog().format_level() >= kExactLinkFormatLevel;
+    const bool takes_stored_blocks =
+        uploader_.state_->catalog().format_level() >=
+        std::max(kExactLinkFormatLevel, kPassedFramesFormatLevel);
+    std::string expanded;
     std::string value;
-    const auto add = [&](const BlockView& block) {
-      if (block.arrival_ms >= end_ms_) return false;
-      frame_.Add(has_exact_links ? block : WithoutExactLink(block, &value));
+    const auto add = [&](const StoredBlock& block) -> absl::StatusOr<bool> {
+      if (block.stored.arrival_ms >= end_ms_) return false;
+      if (takes_stored_blocks) {
+        frame_.Add(block.stored);
+      } else {
+        ASSIGN_OR_RETURN(const BlockView plain, block.Expand(&expanded));
+        frame_.Add(WithoutExactLink(plain, &value));
+      }
       return !frame_.is_full();
     };
     const LogPlace place{place_.group, log.shard};
@@ -112,9 +119,9 @@ absl::Duration TierUploader::window() const {
 
 // It leaves out only trimmed records. A catalog that is not current would make
 // other records look expired.
-absl::StatusOr<bool> TierUploader::Read(
-    const LogPlace& place, Counter from, const Stream& stream,
-    absl::FunctionRef<bool(const BlockView&)> take) const {
+absl::StatusOr<bool> TierUploader::Read(const LogPlace& place, Counter from,
+                                        const Stream& stream,
+                                        ShardLog::Take take) const {
   return state_->shard_log().TryRead(place.group, place.log, from,
                                      std::numeric_limits<size_t>::max(),
                                      stream.trimmed_until_ms, take);
@@ -152,10 +159,10 @@ absl::StatusOr<std::optional<DueUpload>> TierUploader::SurveyStream(
   int64_t oldest_ms = due_ms;
   uint64_t bytes = 0;
   for (const ShardChange& log : logs) {
-    const auto count = [&](const BlockView& block) {
-      if (block.arrival_ms >= due_ms) return false;
-      oldest_ms = std::min(oldest_ms, block.arrival_ms);
-      bytes += block.value.size();
+    const auto count = [&](const StoredBlock& block) {
+      if (block.stored.arrival_ms >= due_ms) return false;
+      oldest_ms = std::min(oldest_ms, block.stored.arrival_ms);
+      bytes += kBlockHeaderBytes + block.batch_bytes;
       return bytes < kQuietUploadBytes;
     };
     // A read that is not whole can only delay the upload.

@@ -53,9 +53,8 @@ class TierUploader {
       absl::Time now) const;
   // Gives a log's local blocks to `take`, until that returns false. The result
   // is that of ShardLog::TryRead.
-  absl::StatusOr<bool> Read(
-      const LogPlace& place, Counter from, const Stream& stream,
-      absl::FunctionRef<bool(const BlockView&)> take) const;
+  absl::StatusOr<bool> Read(const LogPlace& place, Counter from,
+                            const Stream& stream, ShardLog::Take take) const;
 
   // Set at construction.
   const StateMachine* const state_;

@@ -125,6 +125,9 @@ struct JoinedBatch {
   std::string compressed = {};  // Empty: the pieces are written as they are.
 
   ShardKey shard() const { return pieces.front().shard; }
+  bool is_compressed() const {
+    return !compressed.empty() || pieces.front().is_compressed();
+  }
 };
 
 std::vector<JoinedBatch> Join(std::span<const ShardBatch> pieces,
@@ -132,9 +135,12 @@ std::vector<JoinedBatch> Join(std::span<const ShardBatch> pieces,
   std::vector<JoinedBatch> batches;
   batches.reserve(pieces.size());
   for (const ShardBatch& piece : pieces) {
-    CHECK(!piece.is_compressed(), "a compressed piece cannot be joined");
-    if (batches.empty() || batches.back().shard() != piece.shard)
+    if (batches.empty() || batches.back().shard() != piece.shard) {
       batches.push_back({{&piece, size_t{0}}});
+    } else {
+      CHECK(!piece.is_compressed() && !batches.back().is_compressed(),
+            "a compressed piece cannot be joined");
+    }
     JoinedBatch& batch = batches.back();
     for (const StampedRecords& stamped : piece.stamped) {
       v1::BatchStamp& encoded = *stamps->add_stamps();
@@ -149,31 +155,31 @@ std::vector<JoinedBatch> Join(std::span<const ShardBatch> pieces,
   return batches;
 }
 
-bool MaybeCompress(BatchCompressor* compressor, JoinedBatch* batch) {
-  if (compressor == nullptr || !compressor->Takes(batch->bytes)) return false;
+void MaybeCompress(BatchCompressor* compressor, JoinedBatch* batch) {
+  if (compressor == nullptr || batch->is_compressed() ||
+      !compressor->Takes(batch->bytes))
+    return;
   std::vector<absl::string_view> pieces;
   pieces.reserve(batch->pieces.size());
   for (const ShardBatch& piece : batch->pieces) {
-    if (BeginsSealed(piece.batch)) return false;
+    if (BeginsSealed(piece.batch)) return;
     pieces.push_back(piece.batch);
   }
   batch->compressed =
       compressor->Compress(batch->shard().stream.value(), pieces);
-  if (batch->compressed.empty()) return false;
-  batch->bytes = batch->compressed.size();
-  return true;
+  if (batch->is_compressed()) batch->bytes = batch->compressed.size();
 }
 
 void AppendBatch(const JoinedBatch& batch, std::string* out) {
   CHECK(batch.record_count >= 1 && batch.record_count <= kEntryPositionsMax,
         "records of a shard in one entry");
   CHECK(batch.bytes <= std::numeric_limits<uint32_t>::max(), "batch too long");
-  const bool is_compressed = !batch.compressed.empty();
   AppendLittle(batch.shard().stream.value(), out);
   AppendLittle(batch.shard().shard.value(), out);
-  AppendLittle(batch.record_count | (is_compressed ? kCompressedBit : 0), out);
+  AppendLittle(
+      batch.record_count | (batch.is_compressed() ? kCompressedBit : 0), out);
   AppendLittle(static_cast<uint32_t>(batch.bytes), out);
-  if (is_compressed) {
+  if (!batch.compressed.empty()) {
     out->append(batch.compressed);
     return;
   }
@@ -201,7 +207,8 @@ std::string EncodeRecordsPayload(int64_t stamp_ms,
   uint8_t version = kPayloadVersion;
   uint64_t total = kPayloadHeaderBytes;
   for (JoinedBatch& batch : batches) {
-    if (MaybeCompress(compressor, &batch)) version = kCompressedPayloadVersion;
+    MaybeCompress(compressor, &batch);
+    if (batch.is_compressed()) version = kCompressedPayloadVersion;
     total += kShardBatchHeaderBytes + batch.bytes;
   }
   const bool is_stamped = !stamps.stamps().empty();

@@ -58,8 +58,8 @@ struct ShardBatch {
 };
 
 // A records payload. Each piece of `pieces` is a part of a shard's batch;
-// pieces of one shard must stand side by side and become one batch. No piece
-// may be compressed. Without a `compressor`, every release can read the result.
+// pieces of one shard must stand side by side and become one batch. A
+// compressed piece must be the only one of its shard.
 std::string EncodeRecordsPayload(int64_t stamp_ms,
                                  std::span<const ShardBatch> pieces,
                                  BatchCompressor* compressor = nullptr);

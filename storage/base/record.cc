@@ -38,7 +38,7 @@ size_t ContentBytes(absl::string_view batch) {
 
 bool BeginsSealed(absl::string_view batch) {
   return batch.size() >= kRecordHeaderBytes &&
-         LoadLittle<uint16_t>(batch.data() + 2) != 0;
+         batch[offsetof(RecordPrefix, form)] != 0;
 }
 
 size_t UnbundledBytes(absl::string_view batch) {
@@ -61,13 +61,18 @@ std::optional<uint32_t> KeyNumberOf(const RecordView& sealed) {
 
 void AppendRecord(const RecordView& record, std::string* batch) {
   CHECK(!record.member.has_value(), "a record needs its bundle");
-  AppendHeader(record.partition_key.size(), record.is_sealed ? kSealedFlag : 0,
-               record.data.size(), batch);
+  if (!record.is_sealed) {
+    return AppendPlainRecord(
+        {record.partition_key, record.data, record.headers}, batch);
+  }
+  AppendHeader(record.partition_key.size(), kSealedFlag, record.data.size(),
+               batch);
   batch->append(record.partition_key.data(), record.partition_key.size());
   batch->append(record.data.data(), record.data.size());
 }
 
 char* AppendSealedRecord(const RecordView& record, std::string* batch) {
+  CHECK(record.headers.empty(), "a record with headers needs a bundle");
   const size_t bytes =
       record.partition_key.size() + record.data.size() + kSealBytes;
   AppendHeader(0, kSealedFlag, bytes, batch);
@@ -99,16 +104,21 @@ bool RecordBatchReader::Next(RecordView* record) {
 }
 
 bool RecordBatchReader::Take(RecordView* record) {
+  if (PlainRecord plain; TakePlainRecord(&rest_, &plain)) {
+    bundle_ = {};
+    *record = ViewOf(plain);
+    return true;
+  }
   ByteCursor cursor(rest_);
   uint16_t key_bytes_or_position = 0;
   uint16_t flags = 0;
   uint32_t bytes = 0;
   if (!cursor.TakeLittle(&key_bytes_or_position) ||
-      !cursor.TakeLittle(&flags) || flags > kNewBundleFlag ||
-      !cursor.TakeLittle(&bytes))
+      !cursor.TakeLittle(&flags) || flags < kSealedFlag ||
+      flags > kNewBundleFlag || !cursor.TakeLittle(&bytes))
     return false;
-  *record = {{}, {}, flags != 0};
-  if (flags <= kSealedFlag) {
+  *record = {{}, {}, /*is_sealed=*/true};
+  if (flags == kSealedFlag) {
     bundle_ = {};
     if (!cursor.TakeBytes(key_bytes_or_position, &record->partition_key) ||
         !cursor.TakeBytes(bytes, &record->data))

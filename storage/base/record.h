@@ -3,10 +3,11 @@
 // (docs/internals/storage-format.md, "Record batch").
 //
 //   batch  = record*
-//   record = key_bytes u16 | flags u16 | data_bytes u32 | key | data
+//   record = a plain record (proto/common/records/plain_record.h)
+//          | key_bytes u16 | flags u16 | data_bytes u32 | key | data
 //          | position u16 | flags u16 | content_bytes u32 | [size u32 | bundle]
 // The data of a sealed record (flag 1) is a ciphertext that includes its key.
-// The second form (flags 2 and 3) is a sealed record in a bundle, which is one
+// The third form (flags 2 and 3) is a sealed record in a bundle, which is one
 // ciphertext of several records. With flag 3 the bundle follows, and with flag
 // 2 it is that of the previous record. Only puts and reads have the keys
 // (server/base/encryption).
@@ -23,12 +24,13 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "proto/common/records/plain_record.h"
 
 namespace trireme {
 
 struct BundleMember {
   uint16_t position = 0;       // Among the records in the bundle.
-  uint32_t content_bytes = 0;  // Of the record's key and data.
+  uint32_t content_bytes = 0;  // Of the record's key, data and headers.
 };
 
 // One record inside somebody else's bytes.
@@ -39,21 +41,29 @@ struct RecordView {
   bool is_sealed = false;
   // With this, the record is sealed and `data` is its whole bundle.
   std::optional<BundleMember> member = std::nullopt;
+  // Encoded (proto/common/records/record_headers.h). A sealed record has none.
+  absl::string_view headers = {};
 };
 
-inline constexpr size_t kRecordHeaderBytes = 8;
+inline RecordView ViewOf(const PlainRecord& record) {
+  return {record.partition_key, record.data, false, std::nullopt,
+          record.headers};
+}
+
+inline constexpr size_t kRecordHeaderBytes = sizeof(RecordPrefix);
 // What sealing adds to the bytes of key and data.
 inline constexpr size_t kSealBytes = 34;
 
 // Bytes the record takes in a batch, unless it is in a bundle.
 inline size_t EncodedRecordBytes(const RecordView& record) {
-  return kRecordHeaderBytes + record.partition_key.size() + record.data.size();
+  return kRecordHeaderBytes + record.partition_key.size() + record.data.size() +
+         record.headers.size();
 }
 
-// Key and data as they were put: what limits count.
+// Key, data and headers as they were put: what limits count.
 inline size_t ContentBytes(const RecordView& record) {
   if (record.member.has_value()) return record.member->content_bytes;
-  const size_t bytes = record.partition_key.size() + record.data.size();
+  const size_t bytes = EncodedRecordBytes(record) - kRecordHeaderBytes;
   return record.is_sealed ? bytes - std::min(bytes, kSealBytes) : bytes;
 }
 

@@ -96,6 +96,10 @@ inline constexpr uint32_t kLostEndFormatLevel = 5;
 inline constexpr uint32_t kProducerArchiveFormatLevel = 5;
 // From this level on, a stream can be encrypted by its creation.
 inline constexpr uint32_t kEncryptedCreationFormatLevel = 5;
+// Records have headers.
+inline constexpr uint32_t kHeadersFormatLevel = 5;
+// Forwarded puts and the tier have compressed batches.
+inline constexpr uint32_t kPassedFramesFormatLevel = 5;
 
 struct AccountSettings {
   uint32_t format_level = 1;  // That all nodes read, for good.

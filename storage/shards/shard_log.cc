@@ -24,19 +24,16 @@ struct ShardLog::Reading {
   // What has been read.
   size_t bytes = 0;
   bool full = false;
-  std::string expanded = {};
   absl::Status take_status = {};
 
-  absl::Status Add(const StoredBlock& stored) {
-    full = bytes > 0 && bytes + stored.batch_bytes > bytes_max;
-    if (full) return absl::OkStatus();
-    ASSIGN_OR_RETURN(const BlockView block, stored.Expand(&expanded));
-    bytes += stored.batch_bytes;
-    from = block.last() + 1;
+  void Add(const StoredBlock& block) {
+    full = bytes > 0 && bytes + block.batch_bytes > bytes_max;
+    if (full) return;
+    bytes += block.batch_bytes;
+    from = block.stored.last() + 1;
     const absl::StatusOr<bool> goes_on = take(block);
     take_status = goes_on.status();
     full = !goes_on.value_or(false) || bytes >= bytes_max;
-    return absl::OkStatus();
   }
 };
 
@@ -46,7 +43,9 @@ absl::StatusOr<std::vector<Block>> ShardLog::Read(GroupId group, ShardKey shard,
                                                   int64_t horizon_ms) const {
   while (true) {
     std::vector<Block> blocks;
-    const auto copy = [&](const BlockView& block) {
+    std::string expanded;
+    const auto copy = [&](const StoredBlock& stored) -> absl::StatusOr<bool> {
+      ASSIGN_OR_RETURN(const BlockView block, stored.Expand(&expanded));
       blocks.push_back({block.id.first, block.record_count, block.arrival_ms,
                         std::string(block.batch), block.link});
       return true;
@@ -74,10 +73,8 @@ absl::StatusOr<bool> ShardLog::TryRead(Reading reading,
   if (reading.from < record->local_from) {
     // A dropped log may have lost its objects before its later blocks.
     if (record->dropped) return true;
-    const auto add = [&](const BlockView& block) {
-      // It fails only for a compressed block.
-      reading.Add({block, /*is_compressed=*/false, block.batch.size()})
-          .IgnoreError();
+    const auto add = [&](const StoredBlock& block) {
+      reading.Add(block);
       return !reading.full;
     };
     ASSIGN_OR_RETURN(const bool has_read,
@@ -126,7 +123,7 @@ absl::Status ShardLog::ReadOnce(const ShardRecord& record,
     }
     if (oldest == nullptr) break;
     if (oldest->block()->stored.last() >= reading.from)
-      RETURN_IF_ERROR(reading.Add(*oldest->block()));
+      reading.Add(*oldest->block());
     if (reading.full) break;
     RETURN_IF_ERROR(oldest->Next());
   }
@@ -144,8 +141,8 @@ absl::StatusOr<Counter> ShardLog::FindTime(GroupId group, ShardKey shard,
     ASSIGN_OR_RETURN(
         const bool is_tiered,
         tier_->Read({{group, shard}, 0, record.local_from, time_ms},
-                    Patience::kOfClient, [&](const BlockView& block) {
-                      tiered = block.id.first;
+                    Patience::kOfClient, [&](const StoredBlock& block) {
+                      tiered = block.stored.id.first;
                       return false;
                     }));
     absl::StatusOr<Counter> found =

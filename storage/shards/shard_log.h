@@ -69,12 +69,12 @@ class ShardLog {
                                           Counter from, size_t bytes_max,
                                           int64_t horizon_ms) const;
 
-  // The same without a copy of each block: gives them to `take` until that says
-  // false. False when blocks were moved meanwhile: then some may be missing,
-  // and what was taken means nothing. An error of `take` is returned, but does
-  // not mark the store as corrupt, because the block has passed its checksum.
-  // It waits for the tier only as long as a client may.
-  using Take = absl::FunctionRef<absl::StatusOr<bool>(const BlockView&)>;
+  // The same without copying or expanding blocks: gives them to `take` until
+  // that says false. False when blocks were moved meanwhile: then some may be
+  // missing, and what was taken means nothing. An error of `take` is returned,
+  // but does not mark the store as corrupt, because the block has passed its
+  // checksum. It waits for the tier only as long as a client may.
+  using Take = absl::FunctionRef<absl::StatusOr<bool>(const StoredBlock&)>;
   absl::StatusOr<bool> TryRead(GroupId group, ShardKey shard, Counter from,
                                size_t bytes_max, int64_t horizon_ms,
                                Take take) const;

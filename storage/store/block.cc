@@ -145,7 +145,8 @@ absl::StatusOr<StoredBlock> StoredBlock::Verify(absl::string_view key,
 
 absl::StatusOr<BlockView> StoredBlock::Expand(std::string* buffer) const {
   if (!is_compressed) return stored;
-  const size_t header_bytes = HeaderBytesOf(stored.value);
+  const size_t header_bytes =
+      kBlockHeaderBytes + (stored.link.follows ? sizeof(Counter) : 0);
   const absl::Status expanded = ExpandBatch(stored.batch, buffer, header_bytes);
   if (!expanded.ok()) return Damaged(stored.id, expanded.message());
   BlockView block = stored;

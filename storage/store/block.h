@@ -84,12 +84,12 @@ BlockView EncodeBlock(BlockView block, std::string* buffer);
 BlockView WithoutExactLink(BlockView block, std::string* buffer);
 
 // DataLoss, naming shard and counter, when key or value are damaged. A
-// compressed block is rejected too, because it never leaves the store.
+// compressed block is rejected too, because transfers and backups have none.
 absl::StatusOr<BlockView> VerifyBlock(absl::string_view key,
                                       absl::string_view value);
 
-// A block as this node's store has it, which may be compressed. Readers,
-// snapshot transfers, backups and digests see only the expanded form, so
+// A block as this node's store or the tier has it, which may be compressed.
+// Snapshot transfers, backups and digests see only the expanded form, so
 // replicas agree however each of them has stored a block.
 struct StoredBlock {
   // DataLoss, naming shard and counter, if the key or the value is corrupt.
@@ -102,7 +102,7 @@ struct StoredBlock {
 
   BlockView stored;  // Its `batch` and `value` may be compressed.
   bool is_compressed = false;
-  size_t batch_bytes = 0;  // When expanded.
+  size_t batch_bytes = 0;  // Without compression and bundles.
 };
 
 // Verify, then Expand.

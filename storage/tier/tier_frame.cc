@@ -50,9 +50,9 @@ absl::StatusOr<std::string> ExpandTierFrame(const TierFrame& frame,
   return blocks;
 }
 
-absl::Status ForEachTierBlock(const LogPlace& place, absl::string_view blocks,
-                              Counter from,
-                              absl::FunctionRef<bool(const BlockView&)> take) {
+absl::Status ForEachTierBlock(
+    const LogPlace& place, absl::string_view blocks, Counter from,
+    absl::FunctionRef<bool(const StoredBlock&)> take) {
   for (ByteCursor cursor(blocks); !cursor.empty();) {
     Counter first = 0;
     uint32_t size = 0;
@@ -62,8 +62,9 @@ absl::Status ForEachTierBlock(const LogPlace& place, absl::string_view blocks,
       return absl::DataLossError("a frame is truncated");
     if (CounterIndex(first) < CounterIndex(from)) continue;
     ASSIGN_OR_RETURN(
-        const BlockView block,
-        VerifyBlock(BlockKey({place.group, place.log, first}).view(), value));
+        const StoredBlock block,
+        StoredBlock::Verify(BlockKey({place.group, place.log, first}).view(),
+                            value));
     if (!take(block)) break;
   }
   return absl::OkStatus();

@@ -22,6 +22,7 @@ class TierFrameBuilder {
  public:
   // Begins the frame that continues the log at `from`.
   void Reset(Counter from);
+  // Its `value` may be compressed.
   void Add(const BlockView& block);
 
   bool empty() const { return blocks_.empty(); }
@@ -50,7 +51,7 @@ absl::StatusOr<std::string> ExpandTierFrame(const TierFrame& frame,
 // that returns false. Errors: DataLoss.
 absl::Status ForEachTierBlock(const LogPlace& place, absl::string_view blocks,
                               Counter from,
-                              absl::FunctionRef<bool(const BlockView&)> take);
+                              absl::FunctionRef<bool(const StoredBlock&)> take);
 
 }  // namespace trireme
 

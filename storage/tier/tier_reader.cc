@@ -88,14 +88,14 @@ absl::Status TierReader::Verify(const PlacedFrame& frame) const {
   const StreamPlace& place = frame.object.id.place;
   const absl::Status read =
       ForEachTierBlock({place.group, {place.stream, frame.log}}, *blocks,
-                       /*from=*/0, [](const BlockView&) { return true; });
+                       /*from=*/0, [](const StoredBlock&) { return true; });
   if (read.ok()) return absl::OkStatus();
   return TierUnavailable(DescribeTierDamage(frame.object, read));
 }
 
 absl::StatusOr<bool> TierReader::Read(
     TierSpan span, Patience patience,
-    absl::FunctionRef<bool(const BlockView&)> take) const {
+    absl::FunctionRef<bool(const StoredBlock&)> take) const {
   // Unlike a client, a scan is known to need all of the span.
   const bool is_scan = patience == Patience::kOfScan;
   ASSIGN_OR_RETURN(
@@ -108,10 +108,11 @@ absl::StatusOr<bool> TierReader::Read(
     const size_t depth = cache_->Begin(frames.front());
     bool wants_more = true;
     const absl::Status read = ForEachTierBlock(
-        span.place, *blocks, span.from, [&](const BlockView& block) {
-          if (block.last() < span.from || block.arrival_ms < span.horizon_ms)
+        span.place, *blocks, span.from, [&](const StoredBlock& block) {
+          if (block.stored.last() < span.from ||
+              block.stored.arrival_ms < span.horizon_ms)
             return true;
-          span.from = block.last() + 1;
+          span.from = block.stored.last() + 1;
           wants_more = take(block);
           return wants_more;
         });

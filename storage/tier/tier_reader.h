@@ -36,7 +36,7 @@ class TierReader {
   // kTierUnavailable.
   absl::StatusOr<bool> Read(
       TierSpan span, Patience patience,
-      absl::FunctionRef<bool(const BlockView&)> take) const;
+      absl::FunctionRef<bool(const StoredBlock&)> take) const;
 
   // For scans: starts the downloads for which the cache has room.
   void ReadAhead(std::span<const PlacedFrame> frames) const;

@@ -77,8 +77,9 @@ absl::Status TierStepCounter::Run(Job* job,
     reader_->cache()->Drop(frame);
     const absl::Status read = ForEachTierBlock(
         {place.group, {place.stream, frame.log}}, *blocks, /*from=*/0,
-        [&](const BlockView& block) {
-          progress.steps.Add(block.arrival_ms, ExpandedBlockBytes(block.value));
+        [&](const StoredBlock& block) {
+          progress.steps.Add(block.stored.arrival_ms,
+                             kBlockHeaderBytes + block.batch_bytes);
           return true;
         });
     if (read.ok()) continue;

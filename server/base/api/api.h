@@ -15,6 +15,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "proto/common/records/plain_record.h"
 #include "server/base/api/put_sequence.h"
 #include "server/base/api/record_encoding.h"
 #include "server/base/api/request_context.h"
@@ -49,7 +50,22 @@ struct PutEntry {
   std::optional<ShardIndex> only_shard = {};
   // RangeDigest of either shard, as the sender knows it. 0: it is not checked.
   uint64_t range_digest = 0;
+  // Encoded as in proto/common/records/record_headers.h.
+  absl::string_view headers = {};
+
+  PlainRecord record() const { return {partition_key, data, headers}; }
 };
+// Consecutive records of a put that have come encoded (records.proto,
+// RecordBatch). Their entries get keys, data and headers once it is admitted.
+struct EncodedPutBatch {
+  uint32_t first = 0;  // The index of its first entry.
+  uint32_t record_count = 0;
+  size_t record_bytes = 0;    // Without compression, as the sender claims.
+  absl::string_view frame;    // Empty: it is not compressed.
+  absl::string_view records;  // Of a frame, once that is expanded.
+};
+// They own bytes that a request's views refer to.
+using PutBuffers = std::vector<std::shared_ptr<const void>>;
 // Who puts records exactly once (records.proto, Producer).
 struct PutProducer {
   absl::string_view id;
@@ -66,6 +82,7 @@ struct PutRecordRequest {
   // (server/base/api/dry_run.h).
   bool dry_run = false;
   std::optional<PutProducer> producer = {};
+  PutBuffers buffers = {};
 };
 struct PutRecordsRequest {
   StreamAddress stream;
@@ -78,6 +95,8 @@ struct PutRecordsRequest {
   std::shared_ptr<PutSequence> sequence;
   bool dry_run = false;
   std::optional<PutProducer> producer = {};
+  std::vector<EncodedPutBatch> encoded = {};  // By their first entries.
+  PutBuffers buffers = {};
 };
 struct ReleaseProducerRequest {
   StreamAddress stream;
@@ -134,6 +153,7 @@ struct GetRecordsRequest {
   bool dry_run = false;
   size_t bytes_max = kGetRecordsBytesMax;  // Of the records.
   bool with_log_time = false;
+  bool accepts_blocks = false;
 };
 struct GetRecordsResponse {
   RecordRun records;

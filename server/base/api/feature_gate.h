@@ -27,6 +27,9 @@ class FeatureGate {
   // has not said yet what it runs. `level` is the format level that brought it.
   // Levels up to kFormatLevelFloor need no check.
   absl::Status Check(absl::string_view do_what, uint32_t level) const;
+  absl::Status CheckStoresHeaders() const {
+    return Check("store the headers of records", kHeadersFormatLevel);
+  }
   // Whether this node knows the version of every node.
   bool HaveAllReported() const;
   // Whether every node has reported this key as its current master key.

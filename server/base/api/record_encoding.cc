@@ -5,6 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "proto/common/check.h"
+#include "proto/common/records/batch_compression.h"
+#include "proto/common/records/record_headers.h"
 #include "server/base/encryption/record_encryption.h"
 #include "storage/base/errors.h"
 #include "storage/base/record.h"
@@ -20,11 +22,21 @@ constexpr char kSequenceNumberTag = 1 << 3 | 2;  // Of a Record.
 constexpr char kArrivalTag = 2 << 3 | 2;
 constexpr char kPartitionKeyTag = 3 << 3 | 2;
 constexpr char kDataTag = 4 << 3 | 2;
+constexpr char kHeadersTag = 5 << 3 | 2;
+constexpr char kHeaderNameTag = 1 << 3 | 2;  // Of a RecordHeader.
+constexpr char kHeaderValueTag = 2 << 3 | 2;
+constexpr char kBlocksTag = 8 << 3 | 2;          // Of the event or response.
+constexpr char kEncodedRecordsTag = 5 << 3 | 2;  // Of a RecordBlock.
+// RecordBlock's varints.
+constexpr char kArrivalMsTag = 2 << 3;
+constexpr char kRecordCountTag = 3 << 3;
+constexpr char kCompressionTag = 4 << 3;
 // google.protobuf.Timestamp's; varints.
 constexpr char kSecondsTag = 1 << 3;
 constexpr char kNanosTag = 2 << 3;
 
-// Room for tags, lengths, sequence number and arrival time of one record.
+// Room for tags, lengths, sequence number and arrival time of one record or
+// block.
 constexpr size_t kOverheadBytes = 112;
 // What a record of today takes of these, give or take a few bytes.
 constexpr uint64_t kFramingBytes = 80;
@@ -83,12 +95,38 @@ ShortFields ArrivalField(int64_t arrival_ms) {
   return field;
 }
 
+size_t HeaderBytes(const HeaderView& header) {
+  return FieldBytes(header.name) + FieldBytes(header.value);
+}
+
+size_t HeaderFieldsBytes(absl::string_view headers) {
+  size_t bytes = 0;
+  for (HeaderView header; TakeHeader(&headers, &header);)
+    bytes += 1 + VarintBytes(HeaderBytes(header)) + HeaderBytes(header);
+  return bytes;
+}
+
+void AppendHeaderFields(absl::string_view headers, std::string* out) {
+  ShortFields fields;
+  for (HeaderView header; TakeHeader(&headers, &header);) {
+    fields.AddNumber(kHeadersTag, HeaderBytes(header));
+    for (const auto& [tag, value] :
+         {std::pair(kHeaderNameTag, header.name),
+          std::pair(kHeaderValueTag, header.value)}) {
+      fields.AddNumber(tag, value.size());
+      fields.MoveTo(out);
+      out->append(value.data(), value.size());
+    }
+  }
+}
+
 void AppendEncoded(const RecordView& record, absl::string_view number,
                    absl::string_view arrival, std::string* out) {
   size_t bytes = FieldBytes(number) + arrival.size();
   // Empty fields are left out, as protobuf itself does.
   if (!record.partition_key.empty()) bytes += FieldBytes(record.partition_key);
   if (!record.data.empty()) bytes += FieldBytes(record.data);
+  if (!record.headers.empty()) bytes += HeaderFieldsBytes(record.headers);
   ShortFields fields;
   fields.AddNumber(kRecordsTag, bytes);
   fields.AddField(kSequenceNumberTag, number);
@@ -100,6 +138,7 @@ void AppendEncoded(const RecordView& record, absl::string_view number,
     fields.MoveTo(out);
     out->append(value.data(), value.size());
   }
+  if (!record.headers.empty()) AppendHeaderFields(record.headers, out);
 }
 
 // The number at the front of `encoded`, which goes on after it.
@@ -114,7 +153,9 @@ uint64_t TakeVarint(absl::string_view* encoded) {
   }
 }
 
-absl::string_view TakeField(absl::string_view* encoded) {
+// The bytes of the field at the front of `encoded`, without its tag and length.
+absl::string_view TakeTagged(absl::string_view* encoded) {
+  encoded->remove_prefix(1);
   const uint64_t length = TakeVarint(encoded);
   CHECK(length <= encoded->size(), "an encoded batch is cut off");
   const absl::string_view bytes = encoded->substr(0, length);
@@ -126,8 +167,7 @@ absl::string_view TakeField(absl::string_view* encoded) {
 absl::string_view TakeFields(absl::string_view* encoded) {
   CHECK(!encoded->empty() && encoded->front() == kRecordsTag,
         "an encoded batch is not where its records are");
-  encoded->remove_prefix(1);
-  return TakeField(encoded);
+  return TakeTagged(encoded);
 }
 
 // Bytes of the record at the front of `encoded`, its tag and length included.
@@ -156,6 +196,135 @@ absl::Status NameRecord(const absl::Status& status, absl::string_view number) {
       absl::StrCat("cannot decrypt record ", number, ": ", status.message()));
 }
 
+absl::Status NoKeys() {
+  return absl::DataLossError(
+      "cannot decrypt a record: no data keys are available");
+}
+
+std::string NumberOf(const BatchOrigin& origin, uint32_t position) {
+  return SequenceNumber{origin.shard_created_s, origin.shard,
+                        origin.first + position,
+                        static_cast<uint64_t>(origin.arrival_ms / 1000)}
+      .ToString();
+}
+
+// Makes the form kBlocks of one stored block.
+class BlockEncoder {
+ public:
+  BlockEncoder(const BatchOrigin& origin, const DataKeys* keys)
+      : origin_(origin), keys_(keys), decryptor_(keys, origin.stream) {}
+
+  absl::Status Add(const StoredBlock& block) {
+    const BlockView& stored = block.stored;
+    if (!block.is_compressed && HasSealed(stored.batch))
+      return AddDecrypted(stored.batch);
+    AppendBlock(stored.batch, stored.record_count, block.is_compressed,
+                block.batch_bytes);
+    return absl::OkStatus();
+  }
+
+  EncodedBatch Finish() && {
+    return {std::make_shared<const std::string>(std::move(out_)),
+            origin_.first,
+            count_,
+            origin_.arrival_ms,
+            ReadForm::kBlocks,
+            expanded_bytes_,
+            content_bytes_};
+  }
+
+ private:
+  // A block has both kinds if its stream's encryption has just changed.
+  static bool HasSealed(absl::string_view batch) {
+    for (PlainRecord record; TakePlainRecord(&batch, &record);) {
+    }
+    return !batch.empty();
+  }
+
+  absl::Status AddDecrypted(absl::string_view batch) {
+    if (keys_ == nullptr) return NoKeys();
+    out_.reserve(batch.size() + kOverheadBytes);
+    RecordBatchReader reader(batch);
+    for (RecordView record; reader.Next(&record);) {
+      const absl::Status added = AddFrom(record, &reader);
+      if (!added.ok())
+        return NameRecord(added, NumberOf(origin_, count_ + plain_count_));
+    }
+    AppendPlain();
+    return reader.status();
+  }
+
+  absl::Status AddFrom(RecordView record, RecordBatchReader* rest) {
+    if (record.member.has_value() && record.member->position == 0) {
+      ASSIGN_OR_RETURN(const bool is_added, AddFrame(record, rest));
+      if (is_added) return absl::OkStatus();
+    }
+    if (record.is_sealed) {
+      ASSIGN_OR_RETURN(record, decryptor_.Open(record));
+    }
+    AppendRecord(record, &plain_);
+    ++plain_count_;
+    return absl::OkStatus();
+  }
+
+  // Adds the frame of the bundle that begins with `first`, unless it holds
+  // records that the batch does not list, such as duplicates.
+  absl::StatusOr<bool> AddFrame(const RecordView& first,
+                                RecordBatchReader* rest) {
+    ASSIGN_OR_RETURN(const absl::string_view frame, decryptor_.FrameOf(first));
+    const size_t expanded = ExpandedBytes(frame).value_or(0);
+    // It must save more than its own block and the next one take.
+    if (frame.size() + 2 * kOverheadBytes > expanded) return false;
+    RecordBatchReader reader = *rest;
+    size_t listed = kRecordHeaderBytes + ContentBytes(first);
+    uint32_t count = 1;
+    for (RecordView next; listed < expanded; ++count) {
+      if (!reader.Next(&next) || next.data.data() != first.data.data() ||
+          next.member->position != count)
+        return false;
+      listed += kRecordHeaderBytes + ContentBytes(next);
+    }
+    if (listed != expanded) return false;
+    *rest = std::move(reader);
+    AppendPlain();
+    AppendBlock(frame, count, /*is_compressed=*/true, expanded);
+    return true;
+  }
+
+  void AppendPlain() {
+    if (plain_count_ == 0) return;
+    AppendBlock(plain_, std::exchange(plain_count_, 0), /*is_compressed=*/false,
+                plain_.size());
+    plain_.clear();
+  }
+
+  void AppendBlock(absl::string_view records, uint32_t count,
+                   bool is_compressed, size_t expanded) {
+    ShortFields fields;
+    fields.AddField(kSequenceNumberTag, NumberOf(origin_, count_));
+    fields.AddNumber(kArrivalMsTag, static_cast<uint64_t>(origin_.arrival_ms));
+    fields.AddNumber(kRecordCountTag, count);
+    if (is_compressed) fields.AddNumber(kCompressionTag, v1::COMPRESSION_ZSTD);
+    fields.AddNumber(kEncodedRecordsTag, records.size());
+    ShortFields block;
+    block.AddNumber(kBlocksTag, fields.view().size() + records.size());
+    absl::StrAppend(&out_, block.view(), fields.view(), records);
+    count_ += count;
+    expanded_bytes_ += expanded;
+    content_bytes_ += expanded - count * kRecordHeaderBytes;
+  }
+
+  const BatchOrigin origin_;
+  const DataKeys* const keys_;
+  RecordDecryptor decryptor_;
+  std::string out_;
+  uint32_t count_ = 0;  // Of the records in `out_`.
+  size_t expanded_bytes_ = 0;
+  size_t content_bytes_ = 0;
+  std::string plain_;  // Decrypted records that follow those.
+  uint32_t plain_count_ = 0;
+};
+
 }  // namespace
 
 absl::StatusOr<std::string> EncodeRecords(const BatchOrigin& origin,
@@ -169,17 +338,12 @@ absl::StatusOr<std::string> EncodeRecords(const BatchOrigin& origin,
   out.reserve(bytes);
 
   const ShortFields arrival = ArrivalField(origin.arrival_ms);
-  std::string number =
-      SequenceNumber{origin.shard_created_s, origin.shard, origin.first,
-                     static_cast<uint64_t>(origin.arrival_ms / 1000)}
-          .ToString();
+  std::string number = NumberOf(origin, 0);
   RecordBatchReader reader(batch);
   RecordDecryptor decryptor(keys, origin.stream);
   while (reader.Next(&record)) {
     if (record.is_sealed) {
-      if (keys == nullptr)
-        return absl::DataLossError(
-            "cannot decrypt a record: no data keys are available");
+      if (keys == nullptr) return NoKeys();
       const absl::StatusOr<RecordView> plain = decryptor.Open(record);
       if (!plain.ok()) return NameRecord(plain.status(), number);
       record = *plain;
@@ -191,13 +355,59 @@ absl::StatusOr<std::string> EncodeRecords(const BatchOrigin& origin,
   return out;
 }
 
+std::optional<ReadForm> FormOfNext(const RecordRun& run,
+                                   const RunLimits& limits, Counter first,
+                                   const StoredBlock& block) {
+  if (!limits.accepts_blocks) return ReadForm::kRecords;
+  const bool is_first = run.record_count == 0;
+  const ReadForm form = is_first ? ReadForm::kBlocks : run.form;
+  const uint32_t count = block.stored.record_count;
+  const size_t bytes = block.batch_bytes +
+                       kOverheadBytes * (form == ReadForm::kBlocks ? 1 : count);
+  if (run.next <= first && run.record_count + count <= limits.records_max &&
+      run.bytes + bytes <= limits.bytes_max)
+    return form;
+  return is_first ? std::optional(ReadForm::kRecords) : std::nullopt;
+}
+
+absl::StatusOr<EncodedBatch> EncodeForReaders(ReadForm form,
+                                              const BatchOrigin& origin,
+                                              const StoredBlock& block,
+                                              const DataKeys* keys) {
+  if (form == ReadForm::kBlocks) {
+    BlockEncoder encoder(origin, keys);
+    RETURN_IF_ERROR(encoder.Add(block));
+    return std::move(encoder).Finish();
+  }
+  std::string expanded;
+  if (block.is_compressed)
+    RETURN_IF_ERROR(ExpandBatch(block.stored.batch, &expanded));
+  ASSIGN_OR_RETURN(
+      std::string bytes,
+      EncodeRecords(origin, block.is_compressed ? expanded : block.stored.batch,
+                    keys));
+  return EncodedBatch{std::make_shared<const std::string>(std::move(bytes)),
+                      origin.first, block.stored.record_count,
+                      origin.arrival_ms};
+}
+
+std::string EncodedRecord::Headers() const {
+  std::string headers;
+  for (absl::string_view rest = header_fields; !rest.empty();) {
+    absl::string_view fields = TakeTagged(&rest);
+    const absl::string_view name = TakeTagged(&fields);
+    // They were checked when they were put.
+    AddHeader({name, TakeTagged(&fields)}, &headers).IgnoreError();
+  }
+  return headers;
+}
+
 EncodedRecord TakeRecord(absl::string_view* encoded) {
   absl::string_view fields = TakeFields(encoded);
   EncodedRecord record;
-  while (!fields.empty()) {
+  while (!fields.empty() && fields.front() != kHeadersTag) {
     const char tag = fields.front();
-    fields.remove_prefix(1);
-    const absl::string_view bytes = TakeField(&fields);
+    const absl::string_view bytes = TakeTagged(&fields);
     switch (tag) {
       case kSequenceNumberTag:
         record.sequence_number = bytes;
@@ -215,16 +425,28 @@ EncodedRecord TakeRecord(absl::string_view* encoded) {
         CHECK(false, "an encoded record has an unknown field");
     }
   }
+  record.header_fields = fields;
   return record;
 }
 
 uint64_t CountedBytes(const RecordRun& run) {
+  if (run.form == ReadForm::kBlocks) return run.content_bytes;
   const uint64_t framing = uint64_t{run.record_count} * kFramingBytes;
   return run.bytes > framing ? run.bytes - framing : 0;
 }
 
 bool AppendToRun(const EncodedBatch& batch, const RunLimits& limits,
                  RecordRun* run) {
+  if (batch.form == ReadForm::kBlocks) {
+    run->form = ReadForm::kBlocks;
+    run->spans.push_back({batch.bytes, *batch.bytes});
+    run->record_count += batch.record_count;
+    run->bytes += batch.expanded_bytes + kOverheadBytes;
+    run->content_bytes += batch.content_bytes;
+    run->next = batch.first + batch.record_count;
+    run->last_arrival_ms = batch.arrival_ms;
+    return true;
+  }
   absl::string_view rest = *batch.bytes;
   Counter counter = batch.first;
   const Counter end = batch.first + batch.record_count;

@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "proto/common/check.h"
 #include "proto/common/records/batch_compression.h"
 #include "storage/base/status_macros.h"
 
@@ -36,25 +37,42 @@ void RecordEncryptor::Finish(std::string* batch) {
   if (records_.empty()) return;
   char codec = static_cast<char>(BundleCodec::kNone);
   const absl::string_view text = Compress(&codec);
-  if (content_bytes_.size() == 1 &&
+  RecordView first;
+  RecordBatchReader(records_).Next(&first);
+  if (content_bytes_.size() == 1 && first.headers.empty() &&
       text.size() + kBundleExtraBytes >= records_.size()) {
-    RecordView record;
-    RecordBatchReader(records_).Next(&record);
-    encryption_.key->AppendSealed(record, NextNonce(), batch);
+    encryption_.key->AppendSealed(first, NextNonce(), batch);
   } else {
-    encryption_.key->Seal(DataKey::Content::kBundle, {{&codec, 1}, text},
-                          NextNonce(), &bundle_);
-    if (batch->empty()) {
-      batch->reserve(content_bytes_.size() * kRecordHeaderBytes +
-                     sizeof(uint32_t) + bundle_.size());
-    }
-    RecordBatchWriter writer(batch);
-    uint16_t position = 0;
-    for (const uint32_t bytes : content_bytes_)
-      writer.Append({{}, bundle_, true, BundleMember{position++, bytes}});
+    AppendBundle(codec, text, batch);
   }
   records_.clear();
   content_bytes_.clear();
+}
+
+void RecordEncryptor::AddFrame(absl::string_view frame,
+                               absl::string_view records, std::string* batch) {
+  Finish(batch);
+  work_.bytes_before += records.size();
+  work_.bytes_after += frame.size();
+  for (PlainRecord record; TakePlainRecord(&records, &record);)
+    content_bytes_.push_back(static_cast<uint32_t>(record.content_bytes()));
+  CHECK(content_bytes_.size() <= UINT16_MAX, "a frame has too many records");
+  AppendBundle(static_cast<char>(BundleCodec::kZstd), frame, batch);
+  content_bytes_.clear();
+}
+
+void RecordEncryptor::AppendBundle(char codec, absl::string_view text,
+                                   std::string* batch) {
+  encryption_.key->Seal(DataKey::Content::kBundle, {{&codec, 1}, text},
+                        NextNonce(), &bundle_);
+  if (batch->empty()) {
+    batch->reserve(content_bytes_.size() * kRecordHeaderBytes +
+                   sizeof(uint32_t) + bundle_.size());
+  }
+  RecordBatchWriter writer(batch);
+  uint16_t position = 0;
+  for (const uint32_t bytes : content_bytes_)
+    writer.Append({{}, bundle_, true, BundleMember{position++, bytes}});
 }
 
 absl::string_view RecordEncryptor::Compress(char* codec) {
@@ -76,21 +94,26 @@ Nonce RecordEncryptor::NextNonce() {
   return nonce_.Next();
 }
 
-absl::StatusOr<RecordView> RecordDecryptor::Open(const RecordView& sealed) {
+absl::Status RecordDecryptor::FindKey(const RecordView& sealed) {
   const std::optional<DataKeyNumber> number = KeyNumberOf(sealed);
   if (!number.has_value()) return Corrupt("it is truncated");
   if (key_ == nullptr || key_->number() != *number) {
     ASSIGN_OR_RETURN(key_, keys_->Find(stream_, *number));
   }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<RecordView> RecordDecryptor::Open(const RecordView& sealed) {
+  RETURN_IF_ERROR(FindKey(sealed));
   if (!sealed.member.has_value()) {
     bundle_id_.clear();
     const std::optional<RecordView> record = key_->Open(sealed, &text_);
     // Its block's checksum is correct, so another key has had this number.
-    if (!record.has_value()) return DataKeyIsLost(stream_, *number);
+    if (!record.has_value()) return DataKeyIsLost(stream_, key_->number());
     return *record;
   }
-  if (sealed.data.substr(0, kBundleIdBytes) != bundle_id_)
-    RETURN_IF_ERROR(OpenBundle(sealed.data));
+  RETURN_IF_ERROR(DecryptBundle(sealed.data));
+  RETURN_IF_ERROR(ExpandBundle());
   const BundleMember& member = *sealed.member;
   if (member.position >= records_.size() ||
       ContentBytes(records_[member.position]) != member.content_bytes)
@@ -98,11 +121,28 @@ absl::StatusOr<RecordView> RecordDecryptor::Open(const RecordView& sealed) {
   return records_[member.position];
 }
 
-absl::Status RecordDecryptor::OpenBundle(absl::string_view bundle) {
+absl::StatusOr<absl::string_view> RecordDecryptor::FrameOf(
+    const RecordView& member) {
+  RETURN_IF_ERROR(FindKey(member));
+  RETURN_IF_ERROR(DecryptBundle(member.data));
+  if (static_cast<BundleCodec>(text_.front()) != BundleCodec::kZstd)
+    return absl::string_view();
+  return absl::string_view(text_).substr(1);
+}
+
+absl::Status RecordDecryptor::DecryptBundle(absl::string_view bundle) {
+  if (bundle.substr(0, kBundleIdBytes) == bundle_id_) return absl::OkStatus();
   bundle_id_.clear();
+  records_.clear();
   if (!key_->Open(DataKey::Content::kBundle, bundle, &text_))
     return DataKeyIsLost(stream_, key_->number());
   if (text_.empty()) return Corrupt("its bundle is empty");
+  bundle_id_.assign(bundle.data(), kBundleIdBytes);
+  return absl::OkStatus();
+}
+
+absl::Status RecordDecryptor::ExpandBundle() {
+  if (!records_.empty()) return absl::OkStatus();
   absl::string_view batch = absl::string_view(text_).substr(1);
   const auto codec = static_cast<BundleCodec>(text_.front());
   if (codec == BundleCodec::kZstd) {
@@ -116,12 +156,10 @@ absl::Status RecordDecryptor::OpenBundle(absl::string_view bundle) {
   } else if (codec != BundleCodec::kNone) {
     return Corrupt("its bundle has an unknown compression");
   }
-  records_.clear();
   RecordBatchReader reader(batch);
   for (RecordView record; reader.Next(&record);) records_.push_back(record);
-  RETURN_IF_ERROR(reader.status());
-  bundle_id_.assign(bundle.data(), kBundleIdBytes);
-  return absl::OkStatus();
+  if (!reader.status().ok()) records_.clear();
+  return reader.status();
 }
 
 absl::Status RecordDecryptor::Corrupt(absl::string_view why) const {

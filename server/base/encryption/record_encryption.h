@@ -26,6 +26,11 @@ struct Encryption {
   // Each record gets a bundle of its own. A rate limit could otherwise accept a
   // few records of each bundle, and the rest would fill the disk uncounted.
   bool may_be_throttled = false;
+
+  // Whether a batch that its producer has compressed may become a bundle.
+  bool takes_frames() const {
+    return form == Form::kCompressedBundles && !may_be_throttled;
+  }
 };
 
 // What an encryptor has done so far.
@@ -53,6 +58,9 @@ class RecordEncryptor {
 
   // The record is in `batch` after the next Finish at the latest.
   void Add(const RecordView& record, std::string* batch);
+  // Makes one bundle of the compressed `frame`, which expands to `records`.
+  void AddFrame(absl::string_view frame, absl::string_view records,
+                std::string* batch);
   // Before `batch` is used, and before the next Add to another one.
   void Finish(std::string* batch);
 
@@ -63,6 +71,7 @@ class RecordEncryptor {
  private:
   // Returns the next bundle's records. It sets `codec` if it compresses them.
   absl::string_view Compress(char* codec);
+  void AppendBundle(char codec, absl::string_view text, std::string* batch);
   Nonce NextNonce();
 
   const Encryption encryption_;
@@ -83,9 +92,15 @@ class RecordDecryptor {
   // The record as it was put. It is valid until the next call. Errors: those of
   // DataKeys::Find, and DataLoss.
   absl::StatusOr<RecordView> Open(const RecordView& sealed);
+  // The zstd frame in the bundle of this record, or empty if it has none that a
+  // client can expand. It is valid until the next call. Errors: those of Open.
+  absl::StatusOr<absl::string_view> FrameOf(const RecordView& member);
 
  private:
-  absl::Status OpenBundle(absl::string_view bundle);
+  absl::Status FindKey(const RecordView& sealed);
+  // Both do nothing for the bundle of the previous call.
+  absl::Status DecryptBundle(absl::string_view bundle);
+  absl::Status ExpandBundle();
   absl::Status Corrupt(absl::string_view why) const;
 
   const DataKeys* const keys_;
@@ -95,7 +110,7 @@ class RecordDecryptor {
   std::string expanded_;
   // The last bundle's key number and nonce, which identify it, and its records.
   std::string bundle_id_;
-  std::vector<RecordView> records_;
+  std::vector<RecordView> records_;  // Empty until it is expanded.
 };
 
 }  // namespace trireme

@@ -4,7 +4,6 @@
 #define TRIREME_SERVER_GRPC_MESSAGES_RECORD_BATCHES_H_
 
 #include <span>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "server/base/api/api.h"
@@ -15,7 +14,9 @@ namespace trireme {
 // Appends what the batch holds, as views into it. InvalidArgument when its
 // parts do not fit each other.
 absl::Status AppendBatch(const v1::RecordBatch& batch,
-                         std::vector<PutEntry>* entries);
+                         PutRecordsRequest* request);
+// As the batch claims.
+size_t RecordCountOf(const v1::RecordBatch& batch);
 
 // Returns how many of `results`, those of one batch, are errors.
 int32_t ToMessage(std::span<const PutResult> results,

@@ -12,11 +12,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "proto/common/check.h"
+#include "proto/common/records/record_headers.h"
 #include "proto/common/text/quantity.h"
 #include "server/base/api/type_names.h"
 #include "server/base/limits/limits.h"
 #include "server/grpc/messages/record_batches.h"
 #include "server/grpc/messages/stream_messages.h"
+#include "server/streams/writing/put_checks.h"
 #include "storage/base/errors.h"
 #include "storage/base/hash_key.h"
 #include "storage/base/shard_id.h"
@@ -43,13 +45,22 @@ StreamAddress AddressIn(const Message& message) {
           message.stream_id()};
 }
 
+// `index` is the record's place in its request.
 template <typename Message>
-PutEntry EntryIn(const Message& message) {
-  return {.data = message.data(),
-          .partition_key = message.partition_key(),
-          .explicit_hash_key = message.explicit_hash_key(),
-          .number = message.number(),
-          .after_number = message.after_number()};
+absl::StatusOr<PutEntry> EntryIn(const Message& message, size_t index,
+                                 PutBuffers* buffers) {
+  PutEntry entry{.data = message.data(),
+                 .partition_key = message.partition_key(),
+                 .explicit_hash_key = message.explicit_hash_key(),
+                 .number = message.number(),
+                 .after_number = message.after_number()};
+  if (message.headers().empty()) return entry;
+  absl::StatusOr<std::string> headers = EncodeHeaders(message.headers());
+  if (!headers.ok()) return InvalidHeaders(index, headers.status());
+  auto buffer = std::make_shared<const std::string>(*std::move(headers));
+  entry.headers = *buffer;
+  buffers->push_back(std::move(buffer));
+  return entry;
 }
 
 template <typename Message>
@@ -97,11 +108,12 @@ ReleaseProducerRequest FromMessage(const v1::ReleaseProducerRequest& message) {
   return {AddressIn(message), message.producer_id(), message.epoch()};
 }
 
-PutRecordRequest FromMessage(const v1::PutRecordRequest& message) {
+absl::StatusOr<PutRecordRequest> FromMessage(
+    const v1::PutRecordRequest& message) {
   PutRecordRequest request;
   request.stream = AddressIn(message);
   request.dry_run = message.dry_run();
-  request.record = EntryIn(message);
+  ASSIGN_OR_RETURN(request.record, EntryIn(message, 0, &request.buffers));
   request.producer = ProducerIn(message);
   request.sequence_number_for_ordering = message.sequence_number_for_ordering();
   return request;
@@ -113,23 +125,27 @@ absl::StatusOr<PutRecordsRequest> FromMessage(
   request.stream = AddressIn(message);
   request.dry_run = message.dry_run();
   request.producer = ProducerIn(message);
+  if (message.batches_size() > 0) request.records_max = kBatchedRecordsMax;
   size_t count = static_cast<size_t>(message.records_size());
-  for (const v1::RecordBatch& batch : message.batches()) {
-    count += static_cast<size_t>(batch.partition_key_bytes_size());
-  }
+  for (const v1::RecordBatch& batch : message.batches())
+    count += RecordCountOf(batch);
+  // An encoded batch can claim any number.
+  if (count > kBatchedRecordsMax)
+    return CheckRecordCount(count, request.records_max);
   request.records.reserve(count);
   for (const v1::PutRecordsEntry& entry : message.records()) {
-    request.records.push_back(EntryIn(entry));
+    const size_t index = request.records.size();
+    ASSIGN_OR_RETURN(request.records.emplace_back(),
+                     EntryIn(entry, index, &request.buffers));
     if (entry.shard_id().empty()) continue;
     request.records.back().range_digest = entry.range_digest();
     ASSIGN_OR_RETURN(request.records.back().only_shard,
                      ParseShardId(entry.shard_id()));
   }
   for (const v1::RecordBatch& batch : message.batches()) {
-    RETURN_IF_ERROR(AppendBatch(batch, &request.records));
+    RETURN_IF_ERROR(AppendBatch(batch, &request));
   }
   request.shards_stream_id = message.batches_stream_id();
-  if (message.batches_size() > 0) request.records_max = kBatchedRecordsMax;
   return request;
 }
 
@@ -154,6 +170,7 @@ GetRecordsRequest FromMessage(const v1::GetRecordsRequest& message) {
                           ? static_cast<size_t>(message.bytes_max())
                           : kUnaskedBytesMax;
   request.with_log_time = message.with_log_time();
+  request.accepts_blocks = message.accepts_blocks();
   return request;
 }
 
@@ -192,7 +209,7 @@ v1::PutRecordsResponse ToMessage(const PutRecordsResponse& response,
     rest = rest.subspan(1);
   }
   for (const v1::RecordBatch& batch : request.batches()) {
-    const auto count = static_cast<size_t>(batch.partition_key_bytes_size());
+    const size_t count = RecordCountOf(batch);
     failed += ToMessage(rest.first(count), message.add_batches());
     rest = rest.subspan(count);
   }

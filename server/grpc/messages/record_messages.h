@@ -15,9 +15,11 @@ absl::Time TimeOf(const google::protobuf::Timestamp& timestamp);
 
 // Views into `message`.
 StartingPosition FromMessage(const v1::StartingPosition& message);
-PutRecordRequest FromMessage(const v1::PutRecordRequest& message);
+// InvalidArgument for invalid headers.
+absl::StatusOr<PutRecordRequest> FromMessage(
+    const v1::PutRecordRequest& message);
 ReleaseProducerRequest FromMessage(const v1::ReleaseProducerRequest& message);
-// InvalidArgument for batches whose parts do not fit each other.
+// The same, and for batches whose parts do not fit each other.
 absl::StatusOr<PutRecordsRequest> FromMessage(
     const v1::PutRecordsRequest& message);
 GetShardIteratorRequest FromMessage(const v1::GetShardIteratorRequest& message);

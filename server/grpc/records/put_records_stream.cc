@@ -7,6 +7,7 @@
 #include "server/base/limits/limits.h"
 #include "server/grpc/messages/grpc_status.h"
 #include "server/grpc/messages/record_messages.h"
+#include "server/streams/writing/encoded_batches.h"
 #include "server/streams/writing/put_operations.h"
 
 namespace trireme {
@@ -19,6 +20,8 @@ constexpr size_t kUnansweredPutsMax = 1024;
 // Tells a producer that it may send batches, and how much in one request
 // (records.proto, PutRecordsRequest).
 constexpr char kBatchedRecordsHeader[] = "trireme-batched-records";
+// Tells it that its batches may be encoded, and how they may be compressed.
+constexpr char kEncodedRecordsHeader[] = "trireme-encoded-records";
 
 }  // namespace
 
@@ -27,6 +30,7 @@ PutRecordsStream::PutRecordsStream(Broker* broker, CallAccess access,
     : broker_(broker), access_(std::move(access)), context_(context) {
   context->AddInitialMetadata(kBatchedRecordsHeader,
                               absl::StrCat(kBatchedRecordsMax));
+  context->AddInitialMetadata(kEncodedRecordsHeader, "zstd");
   // Ahead of the first answer: with a buffer hint gRPC would keep both back
   // until something else is written, and end the write only then.
   StartSendInitialMetadata();
@@ -83,9 +87,16 @@ Task<> PutRecordsStream::Run(Put* put) {
   absl::StatusOr<PutRecordsRequest> request = FromMessage(put->request);
   if (!request.ok()) co_return OnPut(put, request.status());
   request->sequence = sequence_;
+  CountExpanded(put, EncodedBytesOf(*request));
   absl::StatusOr<PutRecordsResponse> response =
       co_await broker_->puts().PutRecords(*std::move(request), context);
   OnPut(put, std::move(response));
+}
+
+void PutRecordsStream::CountExpanded(Put* put, uint64_t bytes) {
+  absl::MutexLock lock(&mu_);
+  if (bytes <= put->bytes) return;
+  unanswered_bytes_ += bytes - std::exchange(put->bytes, bytes);
 }
 
 void PutRecordsStream::OnPut(Put* put,

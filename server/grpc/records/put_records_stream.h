@@ -57,6 +57,8 @@ class PutRecordsStream
   };
 
   Task<> Run(Put* put);
+  // A compressed request counts with the size of its records.
+  void CountExpanded(Put* put, uint64_t bytes);
   // After it, this object may be gone.
   void OnPut(Put* put, absl::StatusOr<PutRecordsResponse> response);
 

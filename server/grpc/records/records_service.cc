@@ -29,8 +29,9 @@ const RecordOperations& Declared() {
 Task<absl::StatusOr<v1::PutRecordResponse>> OnPutRecord(
     Broker& broker, const v1::PutRecordRequest& message,
     RequestContext context) {
+  CO_ASSIGN_OR_RETURN(PutRecordRequest request, FromMessage(message));
   const absl::StatusOr<PutResult> put =
-      co_await broker.puts().PutRecord(FromMessage(message), context);
+      co_await broker.puts().PutRecord(std::move(request), context);
   if (!put.ok()) co_return put.status();
   v1::PutRecordResponse response;
   ToMessage(*put, &response);

@@ -33,6 +33,7 @@ class SubscribeCall : public grpc::ServerWriteReactor<grpc::ByteBuffer>,
   absl::Duration gather() const override {
     return absl::Milliseconds(request_.gather_ms());
   }
+  bool accepts_blocks() const override { return request_.accepts_blocks(); }
   absl::Status CheckAccess() const override {
     return access_.CheckAgain(request_);
   }

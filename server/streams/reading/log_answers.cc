@@ -245,8 +245,15 @@ class LogAnswers::Call : public TailWaiter,
 
   absl::Status AddBlocks(v1::NodeReply* answer) {
     const v1::ReadLog& read = question_.read();
-    const auto take = [&](const BlockView& block) -> absl::StatusOr<bool> {
+    std::string expanded;
+    const auto take = [&](const StoredBlock& stored) -> absl::StatusOr<bool> {
       v1::LogBlock& added = *answer->add_blocks();
+      BlockView block = stored.stored;
+      if (read.accepts_compressed()) {
+        added.set_is_compressed(stored.is_compressed);
+      } else {
+        ASSIGN_OR_RETURN(block, stored.Expand(&expanded));
+      }
       added.set_first(block.id.first);
       added.set_record_count(block.record_count);
       added.set_arrival_ms(block.arrival_ms);

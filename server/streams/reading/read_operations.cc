@@ -305,6 +305,9 @@ absl::StatusOr<ReadOperations::AdmittedRead> ReadOperations::ReadOnce(
   limits.records_max = static_cast<uint32_t>(
       request.limit == 0 ? kGetRecordsMax : request.limit);
   limits.bytes_max = ticket.bytes();
+  // Whoever names a number of records gets as many, if the shard has them.
+  limits.accepts_blocks =
+      request.accepts_blocks && limits.records_max == kGetRecordsMax;
   ASSIGN_OR_RETURN(ShardRead read, parts_.reader->Read(stream, *position.shard,
                                                        position.next, limits));
   ticket.ShrinkTo(read.run.bytes);

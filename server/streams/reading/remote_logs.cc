@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "proto/common/records/batch_compression.h"
 #include "server/base/api/await.h"
 #include "server/streams/reading/shard_claims.h"
 #include "storage/base/errors.h"
+#include "storage/base/record.h"
 #include "storage/base/status_macros.h"
 #include "storage/shards/retention.h"
 
@@ -33,13 +35,13 @@ std::vector<ShardTails::Arrived> TakeBlocks(ShardKey log, Counter from,
                                             v1::NodeReply& answer) {
   std::vector<ShardTails::Arrived> blocks;
   for (v1::LogBlock& block : *answer.mutable_blocks()) {
-    const bool follows_gap = ViewOf(block).LeavesGapAfter(from);
+    StoredBlock view = ViewOf(block);
+    const bool follows_gap = view.stored.LeavesGapAfter(from);
     from = block.first() + block.record_count();
     const Payload batch = MakePayload(std::move(*block.mutable_batch()));
-    blocks.push_back({std::make_shared<TailBlock>(
-                          log.stream, block.first(), block.record_count(),
-                          block.arrival_ms(), batch, *batch),
-                      batch->size(), follows_gap});
+    view.stored.batch = *batch;
+    blocks.push_back(
+        {std::make_shared<TailBlock>(log.stream, view, batch), follows_gap});
   }
   return blocks;
 }
@@ -60,12 +62,15 @@ ShardState StateIn(const v1::NodeReply& answer) {
   return answer.states().empty() ? ShardState() : FromMessage(answer.states(0));
 }
 
-BlockView ViewOf(const v1::LogBlock& block) {
-  return {.id = {.first = block.first()},
-          .record_count = block.record_count(),
-          .arrival_ms = block.arrival_ms(),
-          .batch = block.batch(),
-          .link = BlockLink::In(block)};
+StoredBlock ViewOf(const v1::LogBlock& block) {
+  return {{.id = {.first = block.first()},
+           .record_count = block.record_count(),
+           .arrival_ms = block.arrival_ms(),
+           .batch = block.batch(),
+           .link = BlockLink::In(block)},
+          block.is_compressed(),
+          block.is_compressed() ? ExpandedBytes(block.batch()).value_or(0)
+                                : UnbundledBytes(block.batch())};
 }
 
 std::optional<ShardState> RemoteLogs::StateOf(ShardKey log) const {
@@ -202,6 +207,7 @@ v1::NodeCall RemoteLogs::NextPoll(const LogPlace& place) {
   v1::NodeCall question = AboutLog(place, /*fresh=*/false);
   v1::ReadLog& read = *question.mutable_read();
   read.set_bytes_max(kPollBytes);
+  read.set_accepts_compressed(true);
   read.set_wait_ms(absl::ToInt64Milliseconds(kPollWait));
   absl::MutexLock lock(&mu_);
   const Known& known = known_[place.log];

@@ -109,7 +109,7 @@ class RemoteLogs {
 v1::NodeCall AboutLog(const LogPlace& place, bool fresh);
 ShardState StateIn(const v1::NodeReply& answer);
 // It has no `value`, and its ID has only the counter.
-BlockView ViewOf(const v1::LogBlock& block);
+StoredBlock ViewOf(const v1::LogBlock& block);
 
 }  // namespace trireme
 

@@ -51,10 +51,11 @@ absl::StatusOr<std::vector<BlockSpan>> ReadBlockSpans(
   std::vector<BlockSpan> blocks;
   for (const Extent& extent : LiveExtents(shard, horizon_ms)) {
     if (extent.end != 0 && from >= extent.end) continue;
-    const auto take = [&](const BlockView& block) -> absl::StatusOr<bool> {
+    const auto take = [&](const StoredBlock& stored) -> absl::StatusOr<bool> {
+      const BlockView& block = stored.stored;
       const Counter first = extent.InShard(block.id.first);
       blocks.push_back({first, first + block.record_count, block.record_count,
-                        UnbundledBytes(block.batch), block.arrival_ms,
+                        stored.batch_bytes, block.arrival_ms,
                         block.arrival_ms});
       return true;
     };

@@ -67,7 +67,7 @@ absl::StatusOr<bool> ShardLogs::TryRead(const LogPlace& place, Counter from,
   }
   // `take` must get the blocks of only one replica, so this is a dry run.
   absl::Status corruption =
-      read_here([](const BlockView&) -> absl::StatusOr<bool> {
+      read_here([](const StoredBlock&) -> absl::StatusOr<bool> {
         return true;
       }).status();
   if (!NeedsOtherReplica(corruption)) return read_here(take);
@@ -100,6 +100,7 @@ absl::StatusOr<bool> ShardLogs::ReadRemote(const LogPlace& place, Counter from,
   read.set_from(from);
   read.set_bytes_max(bytes_max);
   read.set_horizon_ms(horizon_ms);
+  read.set_accepts_compressed(true);
   ASSIGN_OR_RETURN(const v1::NodeReply answer,
                    remote_->AskAndWait(question, kAnswerTimeout));
   *state = StateIn(answer);

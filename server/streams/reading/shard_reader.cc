@@ -139,7 +139,11 @@ absl::StatusOr<std::optional<ShardRead>> ShardReader::ReadMemory(
     return std::nullopt;
   }
   for (const std::shared_ptr<TailBlock>& block : found.blocks) {
-    ASSIGN_OR_RETURN(const EncodedBatch batch, tails_->Encode(*block, shard));
+    const std::optional<ReadForm> form =
+        FormOfNext(run, limits, extent.InShard(block->first()), block->block());
+    if (!form.has_value()) break;
+    ASSIGN_OR_RETURN(const EncodedBatch batch,
+                     tails_->Encode(*block, shard, *form));
     if (!AppendToRun(batch, limits, &run)) break;
   }
   return Conclude(shard, state, from, std::move(run));
@@ -234,7 +238,8 @@ absl::StatusOr<ShardReader::ExtentRead> ShardReader::ReadExtent(
   ExtentRead read;
   bool is_any = false;
   Counter expected = 0;  // After the previous block.
-  const auto take = [&](const BlockView& block) -> absl::StatusOr<bool> {
+  const auto take = [&](const StoredBlock& stored) -> absl::StatusOr<bool> {
+    const BlockView& block = stored.stored;
     // A dropped log loses its blocks in no particular order.
     if (!read.log.exists) return false;
     // Only the first block can be, because stamps never decrease.
@@ -248,13 +253,14 @@ absl::StatusOr<ShardReader::ExtentRead> ShardReader::ReadExtent(
     }
     expected = block.last() + 1;
     const Counter first = extent.InShard(block.id.first);
-    ASSIGN_OR_RETURN(std::string bytes,
-                     EncodeRecords({shard.index, shard.created_s, first,
-                                    block.arrival_ms, stream.id},
-                                   block.batch, keys_));
-    return AppendToRun({std::make_shared<const std::string>(std::move(bytes)),
-                        first, block.record_count, block.arrival_ms},
-                       limits, &read.run);
+    const std::optional<ReadForm> form =
+        FormOfNext(read.run, limits, first, stored);
+    if (!form.has_value()) return false;
+    const BatchOrigin origin{shard.index, shard.created_s, first,
+                             block.arrival_ms, stream.id};
+    ASSIGN_OR_RETURN(const EncodedBatch batch,
+                     EncodeForReaders(*form, origin, stored, keys_));
+    return AppendToRun(batch, limits, &read.run);
   };
   for (bool is_whole = false; !is_whole;) {
     is_any = false;
@@ -373,7 +379,7 @@ absl::Status ShardReader::AwaitTier(const Stream& stream, const Shard& shard,
       ->TryRead(
           {extent->group, {stream.id, extent->log}}, extent->InLog(from),
           /*bytes_max=*/1, horizons_.Of(stream).certain_ms,
-          [](const BlockView&) { return false; }, &state)
+          [](const StoredBlock&) { return false; }, &state)
       .status();
 }
 

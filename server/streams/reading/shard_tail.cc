@@ -4,7 +4,6 @@
 #include <iterator>
 #include <utility>
 
-#include "proto/common/records/batch_compression.h"
 #include "storage/base/status_macros.h"
 #include "trireme/internal/command.pb.h"
 
@@ -12,7 +11,7 @@ namespace trireme {
 namespace {
 
 // What a block costs besides its records.
-constexpr uint64_t kBlockOverheadBytes = 256;
+constexpr uint64_t kBlockOverheadBytes = 512;
 // Waiters woken by one job: with many, several threads share the work.
 constexpr size_t kWakesPerJob = 64;
 
@@ -24,24 +23,20 @@ void MoveWaiters(std::vector<std::shared_ptr<TailWaiter>>& waiting,
 
 }  // namespace
 
-absl::StatusOr<EncodedBatch> TailBlock::Encode(const Shard& shard,
+absl::StatusOr<EncodedBatch> TailBlock::Encode(ReadForm form,
+                                               const Shard& shard,
                                                const DataKeys* keys,
                                                bool* fresh) {
-  const Counter first = shard.NewestExtent().InShard(first_);
   absl::MutexLock lock(&mu_);
-  *fresh = encoded_ == nullptr;
+  EncodedBatch& encoded = encoded_[static_cast<size_t>(form)];
+  *fresh = encoded.bytes == nullptr;
   if (*fresh) {
-    std::string expanded;
-    if (is_compressed_) RETURN_IF_ERROR(ExpandBatch(batch_, &expanded));
-    absl::StatusOr<std::string> bytes = EncodeRecords(
-        {shard.index, shard.created_s, first, arrival_ms_, stream_},
-        is_compressed_ ? expanded : batch_, keys);
-    if (!bytes.ok()) return bytes.status();
-    encoded_ = std::make_shared<const std::string>(*std::move(bytes));
-    batch_ = absl::string_view();
-    payload_.reset();
+    const BatchOrigin origin{shard.index, shard.created_s,
+                             shard.NewestExtent().InShard(first()),
+                             arrival_ms(), stream_};
+    ASSIGN_OR_RETURN(encoded, EncodeForReaders(form, origin, block_, keys));
   }
-  return EncodedBatch{encoded_, first, record_count_, arrival_ms_};
+  return encoded;
 }
 
 void ShardTails::OnApplied(const CommittedEntry& entry,
@@ -72,12 +67,15 @@ void ShardTails::OnApplied(const CommittedEntry& entry,
       }
       const Payload owner = must_copy ? MakePayload(std::string(batch.batch))
                                       : applied.OwnerOr(entry.payload);
+      const StoredBlock block{
+          {.id = {.first = first},
+           .record_count = batch.record_count,
+           .arrival_ms = result.stamp_ms,
+           .batch = must_copy ? absl::string_view(*owner) : batch.batch},
+          batch.is_compressed(),
+          batch.record_bytes()};
       Hold(batch.shard, tail,
-           std::make_shared<TailBlock>(
-               batch.shard.stream, first, batch.record_count, result.stamp_ms,
-               owner, must_copy ? absl::string_view(*owner) : batch.batch,
-               batch.is_compressed()),
-           batch.record_bytes());
+           std::make_shared<TailBlock>(batch.shard.stream, block, owner));
     }
     excess = TakeExcess();
   }
@@ -136,13 +134,13 @@ void ShardTails::OnArrived(GroupId group, ShardKey log, Counter from,
   std::vector<Aged> excess;
   {
     absl::MutexLock lock(&mu_);
-    for (auto& [block, bytes, follows_gap] : blocks) {
+    for (auto& [block, follows_gap] : blocks) {
       Tail& tail = tails_[log];
       const Counter follows = follows_gap ? block->first() : from;
       from = block->next();
       if (Advance(tail, group, follows, block->first(), block->next(),
                   block->arrival_ms(), &woken))
-        Hold(log, tail, std::move(block), bytes);
+        Hold(log, tail, std::move(block));
     }
     excess = TakeExcess();
     const auto tail = tails_.find(log);
@@ -187,8 +185,9 @@ bool ShardTails::Advance(Tail& tail, GroupId group, Counter follows,
 }
 
 void ShardTails::Hold(ShardKey shard, Tail& tail,
-                      std::shared_ptr<TailBlock> block, size_t bytes) {
-  block->charged_bytes_ = bytes + kBlockOverheadBytes;
+                      std::shared_ptr<TailBlock> block) {
+  block->charged_bytes_ =
+      block->block().stored.batch.size() + kBlockOverheadBytes;
   held_bytes_ += block->charged_bytes_;
   by_age_.push_back({shard, block});
   tail.blocks.push_back(std::move(block));
@@ -248,25 +247,26 @@ ShardTails::Found ShardTails::Find(ShardKey shard, Counter from,
   for (; block != tail.blocks.end() && found.blocks.size() < blocks_max &&
          bytes < bytes_max;
        ++block) {
-    bytes += (*block)->charged_bytes_;
+    bytes += (*block)->block().batch_bytes;
     found.blocks.push_back(*block);
   }
   return found;
 }
 
 absl::StatusOr<EncodedBatch> ShardTails::Encode(TailBlock& block,
-                                                const Shard& shard) {
+                                                const Shard& shard,
+                                                ReadForm form) {
   bool fresh = false;
-  absl::StatusOr<EncodedBatch> encoded = block.Encode(shard, keys_, &fresh);
+  absl::StatusOr<EncodedBatch> encoded =
+      block.Encode(form, shard, keys_, &fresh);
   if (!encoded.ok() || !fresh) return encoded;
   // Small records grow several times over when they are encoded: the bound
   // holds for what is in memory, not for what came in.
   std::vector<Aged> excess;
   absl::MutexLock lock(&mu_);
   if (block.charged_bytes_ > 0) {
-    held_bytes_ -= block.charged_bytes_;
-    block.charged_bytes_ = encoded->bytes->size() + kBlockOverheadBytes;
-    held_bytes_ += block.charged_bytes_;
+    block.charged_bytes_ += encoded->bytes->size();
+    held_bytes_ += encoded->bytes->size();
     excess = TakeExcess();
   }
   return encoded;

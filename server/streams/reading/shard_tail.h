@@ -13,6 +13,7 @@
 #ifndef TRIREME_SERVER_STREAMS_READING_SHARD_TAIL_H_
 #define TRIREME_SERVER_STREAMS_READING_SHARD_TAIL_H_
 
+#include <array>
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -34,43 +35,34 @@
 
 namespace trireme {
 
-// The records one entry brought to one shard. First the entry's own bytes;
-// from the first reader on, the encoded records alone.
+// The records one entry brought to one shard: the entry's own bytes, and each
+// form that a reader has asked for.
 class TailBlock {
  public:
-  TailBlock(StreamId stream, Counter first, uint32_t record_count,
-            int64_t arrival_ms, Payload payload, absl::string_view batch,
-            bool is_compressed = false)
-      : stream_(stream),
-        first_(first),
-        record_count_(record_count),
-        arrival_ms_(arrival_ms),
-        is_compressed_(is_compressed),
-        payload_(std::move(payload)),
-        batch_(batch) {}
+  // `payload` holds the block's batch.
+  TailBlock(StreamId stream, const StoredBlock& block, Payload payload)
+      : stream_(stream), block_(block), payload_(std::move(payload)) {}
 
-  Counter first() const { return first_; }
-  Counter next() const { return first_ + record_count_; }
-  int64_t arrival_ms() const { return arrival_ms_; }
+  const StoredBlock& block() const { return block_; }
+  Counter first() const { return block_.stored.id.first; }
+  Counter next() const { return block_.stored.last() + 1; }
+  int64_t arrival_ms() const { return block_.stored.arrival_ms; }
 
  private:
   friend class ShardTails;
 
   // `*fresh` tells whether this call made the encoding.
-  absl::StatusOr<EncodedBatch> Encode(const Shard& shard, const DataKeys* keys,
-                                      bool* fresh);
+  absl::StatusOr<EncodedBatch> Encode(ReadForm form, const Shard& shard,
+                                      const DataKeys* keys, bool* fresh);
 
   // Set at construction.
   const StreamId stream_;
-  const Counter first_;
-  const uint32_t record_count_;
-  const int64_t arrival_ms_;
-  const bool is_compressed_;
+  const StoredBlock block_;
+  const Payload payload_;
 
   absl::Mutex mu_;
-  Payload payload_ ABSL_GUARDED_BY(mu_);  // Holds batch_; null once encoded.
-  absl::string_view batch_ ABSL_GUARDED_BY(mu_);
-  std::shared_ptr<const std::string> encoded_ ABSL_GUARDED_BY(mu_);
+  // By ReadForm. The bytes are null until a reader asks.
+  std::array<EncodedBatch, 2> encoded_ ABSL_GUARDED_BY(mu_);
 
   // Guarded by the mutex of ShardTails. 0: not held any more.
   uint64_t charged_bytes_ = 0;
@@ -102,7 +94,6 @@ class ShardTails : public AppliedObserver {
   // who waits is to look.
   struct Arrived {
     std::shared_ptr<TailBlock> block;
-    size_t bytes = 0;
     bool follows_gap = false;  // The records before it are gone.
   };
   void OnArrived(GroupId group, ShardKey log, Counter from,
@@ -128,7 +119,8 @@ class ShardTails : public AppliedObserver {
 
   // The block's records as clients get them; made at the first call. It is of
   // the shard's newest extent.
-  absl::StatusOr<EncodedBatch> Encode(TailBlock& block, const Shard& shard);
+  absl::StatusOr<EncodedBatch> Encode(TailBlock& block, const Shard& shard,
+                                      ReadForm form);
 
   // Registers `waiter`; false, without registering, when the tail already has
   // something at or beyond `from`. After true, look at the shard's state once
@@ -164,8 +156,8 @@ class ShardTails : public AppliedObserver {
   // were known.
   static bool Advance(Tail& tail, GroupId group, Counter follows, Counter first,
                       Counter next, int64_t arrival_ms, Waiters* woken);
-  void Hold(ShardKey shard, Tail& tail, std::shared_ptr<TailBlock> block,
-            size_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Hold(ShardKey shard, Tail& tail, std::shared_ptr<TailBlock> block)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Forgets what is held of a shard, and takes its waiters.
   void Forget(ShardKey shard, Waiters* woken)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);

@@ -239,7 +239,8 @@ void Subscription::FollowGroup() {
 }
 
 RunLimits Subscription::EventLimits() const {
-  return {kGetRecordsMax, context_.room->EventBytes(prompt_bytes_)};
+  return {kGetRecordsMax, context_.room->EventBytes(prompt_bytes_),
+          sink_->accepts_blocks()};
 }
 
 bool Subscription::TakeRoom(RecordRun* run) {

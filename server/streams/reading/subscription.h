@@ -50,6 +50,8 @@ class SubscriptionSink {
   // How long after an event the next one comes at the earliest, with all that
   // arrives meanwhile; kGatherMax at most.
   virtual absl::Duration gather() const { return absl::ZeroDuration(); }
+  // Whether an event may have the form kBlocks.
+  virtual bool accepts_blocks() const { return false; }
   // The size of the copy that Write makes of the records; 0: it makes none.
   virtual uint64_t CopiedBytes(const RecordRun& /*records*/) const { return 0; }
   // Why the subscriber may not have the next event; asked before each.

@@ -16,6 +16,7 @@ namespace trireme {
 struct BatchToEncrypt {
   std::span<const uint32_t> records;  // Their indexes in the put.
   PutBatch* put = nullptr;
+  const EncodedPutBatch* sent = nullptr;  // See FindEncodedBatch.
 };
 
 // The idle ones of `workers` help with a large put. It may be null.

@@ -8,6 +8,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "server/base/api/rate_limits.h"
 #include "server/streams/writing/auto_placement.h"
+#include "server/streams/writing/encoded_batches.h"
 #include "server/streams/writing/put_stamps.h"
 #include "storage/base/errors.h"
 #include "storage/base/record.h"
@@ -36,20 +37,36 @@ SequenceNumber NumberInShard(const Shard& shard, const Extent& extent,
   return number;
 }
 
-RecordView ViewOf(const PutEntry& entry) {
-  return {entry.partition_key, entry.data};
+size_t EncodedBytesOf(const PutEntry& entry) {
+  return kRecordHeaderBytes + entry.record().content_bytes();
 }
 
-absl::StatusOr<const Shard*> ShardOfEntry(const Stream& stream,
-                                          const PutEntry& entry,
-                                          bool names_shards) {
-  if (names_shards && entry.shard.has_value()) {
-    const Shard* const named = stream.FindShard(*entry.shard);
-    if (named != nullptr && !named->end.has_value() &&
-        HasExpectedRange(entry, *named))
-      return named;
+// Null if the entry names none, or one that cannot take it.
+const Shard* NamedShard(const Stream& stream, const PutEntry& entry) {
+  if (!entry.shard.has_value()) return nullptr;
+  const Shard* const named = stream.FindShard(*entry.shard);
+  const bool takes_it = named != nullptr && !named->end.has_value() &&
+                        HasExpectedRange(entry, *named);
+  return takes_it ? named : nullptr;
+}
+
+void EncodeBatch(const PutRecordsRequest& request,
+                 std::span<const uint32_t> records, bool passes_frames,
+                 PutBatch* put) {
+  const EncodedPutBatch* const sent = FindEncodedBatch(request, records);
+  if (sent != nullptr && passes_frames && IsFrameWorthStoring(*sent)) {
+    put->batch = std::string(sent->frame);
+    put->expanded_bytes = static_cast<uint32_t>(sent->record_bytes);
+  } else if (sent != nullptr) {
+    put->batch = std::string(sent->records);
+  } else {
+    size_t bytes = 0;
+    for (const uint32_t at : records)
+      bytes += EncodedBytesOf(request.records[at]);
+    put->batch.reserve(bytes);
+    for (const uint32_t at : records)
+      AppendPlainRecord(request.records[at].record(), &put->batch);
   }
-  return ShardOf(stream, entry.partition_key, entry.explicit_hash_key);
 }
 
 // Returns the index of the shard's group in `parts`, and that of its new batch.
@@ -83,13 +100,23 @@ absl::StatusOr<std::vector<GroupPut>> PendingPut::Route(const Stream& stream,
   std::vector<GroupPut> parts;
   absl::flat_hash_map<const Shard*, std::pair<size_t, size_t>> places;
   places.reserve(std::min(unplaced_.size(), stream.open.size()));
-  for (const uint32_t record : unplaced_) {
+  for (auto next = unplaced_.begin(); next != unplaced_.end();) {
+    const auto first = next++;
+    const uint32_t record = *first;
     const PutEntry& entry = request_.records[record];
     const Shard* shard = nullptr;
     if (stream.distribution == RecordDistribution::kAuto) {
-      shard = &placement.Next(EncodedRecordBytes(ViewOf(entry)));
+      shard = &placement.Next(EncodedBytesOf(entry));
+    } else if (names_shards && NamedShard(stream, entry) != nullptr) {
+      shard = NamedShard(stream, entry);
+      next = std::find_if(next, unplaced_.end(), [&](uint32_t at) {
+        const PutEntry& other = request_.records[at];
+        return other.shard != entry.shard ||
+               other.range_digest != entry.range_digest;
+      });
     } else {
-      ASSIGN_OR_RETURN(shard, ShardOfEntry(stream, entry, names_shards));
+      ASSIGN_OR_RETURN(
+          shard, ShardOf(stream, entry.partition_key, entry.explicit_hash_key));
       // A numbered record is proposed anyway, because it may be a duplicate.
       if (!request_.producer.has_value() && IsInWrongShard(entry, *shard)) {
         results_[record].status = WrongShard(entry, stream);
@@ -98,7 +125,9 @@ absl::StatusOr<std::vector<GroupPut>> PendingPut::Route(const Stream& stream,
     }
     const auto [place, is_new] = places.try_emplace(shard);
     if (is_new) place->second = AddBatch(stream.id, *shard, parts);
-    parts[place->second.first].batches[place->second.second].push_back(record);
+    GroupPut::Batch& batch =
+        parts[place->second.first].batches[place->second.second];
+    batch.insert(batch.end(), first, next);
   }
   for (GroupPut& part : parts) {
     for (size_t i = 0; i < part.batches.size(); ++i) {
@@ -155,7 +184,7 @@ void PendingPut::NoteOutcome(const Stream& stream, const GroupPut& part,
                                   extent.InShard(place.first + i), arrival_s};
       }
       ++flow.records;
-      flow.bytes += entry.partition_key.size() + entry.data.size();
+      flow.bytes += entry.record().content_bytes();
     }
     traffic->AddPut({stream.id, shard.index}, flow);
   }
@@ -196,18 +225,11 @@ absl::StatusOr<PutRecordsResponse> PendingPut::TakeResponse(
   return PutRecordsResponse{std::move(results_), IsEncrypted(stream)};
 }
 
-void EncodeBatches(std::span<const PutEntry> records,
-                   std::span<const GroupPut> parts) {
+void EncodeBatches(const PutRecordsRequest& request,
+                   std::span<const GroupPut> parts, bool passes_frames) {
   for (const GroupPut& part : parts) {
-    for (size_t i = 0; i < part.batches.size(); ++i) {
-      std::string& batch = part.body->puts[i].batch;
-      size_t bytes = 0;
-      for (const uint32_t record : part.batches[i])
-        bytes += EncodedRecordBytes(ViewOf(records[record]));
-      batch.reserve(bytes);
-      for (const uint32_t record : part.batches[i])
-        AppendRecord(ViewOf(records[record]), &batch);
-    }
+    for (size_t i = 0; i < part.batches.size(); ++i)
+      EncodeBatch(request, part.batches[i], passes_frames, &part.body->puts[i]);
   }
 }
 

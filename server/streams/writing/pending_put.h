@@ -67,9 +67,10 @@ class PendingPut {
   absl::Status error_;              // Of the whole put.
 };
 
-// Fills the batches of a put to a stream that is not encrypted.
-void EncodeBatches(std::span<const PutEntry> records,
-                   std::span<const GroupPut> parts);
+// Fills the batches of a put to a stream that is not encrypted. With
+// `passes_frames`, those that their producer has compressed stay so.
+void EncodeBatches(const PutRecordsRequest& request,
+                   std::span<const GroupPut> parts, bool passes_frames);
 
 }  // namespace trireme
 

@@ -6,10 +6,13 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/records/record_headers.h"
 #include "proto/common/text/utf8.h"
 #include "server/base/limits/limits.h"
+#include "server/streams/writing/encoded_batches.h"
 #include "storage/base/errors.h"
 #include "storage/base/producer_stamp.h"
+#include "storage/base/record.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
 
@@ -47,6 +50,38 @@ void CheckEntryShape(absl::string_view path, const PutEntry& entry,
     violations->AddMismatch(absl::StrCat(path, "explicitHashKey"),
                             entry.explicit_hash_key, kHashKeyPattern.text);
   }
+}
+
+void AddCountViolation(size_t count, size_t records_max,
+                       Violations* violations) {
+  violations->CheckLength("records", absl::StrCat("[", count, " records]"),
+                          count, 1, records_max);
+}
+
+absl::Status CheckHeadersOf(size_t index, const PutEntry& entry) {
+  if (entry.headers.empty()) return absl::OkStatus();
+  const absl::Status valid = CheckHeaders(entry.headers);
+  return valid.ok() ? valid : InvalidHeaders(index, valid);
+}
+
+// Returns the first error of any headers, which Kinesis has no violation for.
+absl::Status AddViolations(std::span<const PutEntry> records,
+                           Violations* violations) {
+  absl::Status headers;
+  for (size_t i = 0; i < records.size(); ++i) {
+    const PutEntry& entry = records[i];
+    if (!entry.headers.empty()) headers.Update(CheckHeadersOf(i, entry));
+    if (entry.partition_key.size() <= kPartitionKeyCharactersMax &&
+        entry.data.size() <= kDataBytesMax && entry.explicit_hash_key.empty())
+      continue;
+    // Checked without a path first, so that good records cost no string.
+    Violations probe;
+    CheckEntryShape("", entry, &probe);
+    if (probe.empty()) continue;
+    CheckEntryShape(absl::StrCat("records.", i + 1, ".member."), entry,
+                    violations);
+  }
+  return headers;
 }
 
 absl::Status CheckNumbers(const std::optional<PutProducer>& producer,
@@ -98,6 +133,12 @@ absl::Status CheckNumbers(const std::optional<PutProducer>& producer,
 
 }  // namespace
 
+absl::Status InvalidHeaders(size_t index, const absl::Status& why) {
+  return MakeError(ErrorReason::kInvalidArgument,
+                   absl::StrCat("record ", index + 1,
+                                " has invalid headers: ", why.message()));
+}
+
 absl::Status CheckProducerId(absl::string_view id) {
   if (id.empty() || id.size() > kProducerIdBytesMax ||
       !std::all_of(id.begin(), id.end(), IsProducerIdCharacter)) {
@@ -120,27 +161,32 @@ absl::Status CheckPutRecordShape(const PutRecordRequest& request) {
                             kSequenceNumberPattern);
   }
   RETURN_IF_ERROR(violations.ToStatus());
+  RETURN_IF_ERROR(CheckHeadersOf(0, request.record));
   return CheckNumbers(request.producer, std::span(&request.record, 1));
+}
+
+absl::Status CheckRecordShapes(std::span<const PutEntry> records) {
+  Violations violations;
+  const absl::Status headers = AddViolations(records, &violations);
+  RETURN_IF_ERROR(violations.ToStatus());
+  return headers;
+}
+
+absl::Status CheckRecordCount(size_t count, size_t records_max) {
+  Violations violations;
+  AddCountViolation(count, records_max, &violations);
+  return violations.ToStatus();
 }
 
 absl::Status CheckPutRecordsShape(const PutRecordsRequest& request) {
   Violations violations;
   const size_t count = request.records.size();
-  violations.CheckLength("records", absl::StrCat("[", count, " records]"),
-                         count, 1, request.records_max);
-  uint64_t bytes = 0;
-  for (size_t i = 0; i < count; ++i) {
-    const PutEntry& entry = request.records[i];
-    bytes += entry.data.size() + entry.partition_key.size();
-    // Checked without a path first, so that good records cost no string.
-    Violations probe;
-    CheckEntryShape("", entry, &probe);
-    if (probe.empty()) continue;
-    CheckEntryShape(absl::StrCat("records.", i + 1, ".member."), entry,
-                    &violations);
-  }
+  AddCountViolation(count, request.records_max, &violations);
+  const absl::Status headers = AddViolations(request.records, &violations);
   RETURN_IF_ERROR(violations.ToStatus());
+  RETURN_IF_ERROR(headers);
   RETURN_IF_ERROR(CheckNumbers(request.producer, request.records));
+  const uint64_t bytes = EncodedBytesOf(request) - count * kRecordHeaderBytes;
   if (bytes > kPutRecordsBytesMax) {
     return MakeError(
         ErrorReason::kInvalidArgument,
@@ -179,8 +225,7 @@ absl::Status CheckTakesNumbers(const Stream& stream) {
 absl::Status CheckRecordSizes(const Stream& stream,
                               std::span<const PutEntry> records) {
   for (size_t i = 0; i < records.size(); ++i) {
-    const uint64_t bytes =
-        records[i].data.size() + records[i].partition_key.size();
+    const uint64_t bytes = records[i].record().content_bytes();
     if (bytes <= stream.record_bytes_max) continue;
     return MakeError(
         ErrorReason::kInvalidArgument,
@@ -188,9 +233,10 @@ absl::Status CheckRecordSizes(const Stream& stream,
             records.size() == 1
                 ? std::string("record")
                 : absl::StrCat("record ", i + 1, " of ", records.size()),
-            " is ", bytes,
-            " bytes including its partition key, which exceeds the limit of ",
-            stream.record_bytes_max, " bytes for stream '", stream.name,
+            " is ", bytes, " bytes including its partition key",
+            records[i].headers.empty() ? "" : " and headers",
+            ", which exceeds the limit of ", stream.record_bytes_max,
+            " bytes for stream '", stream.name,
             "'; send a smaller record, or raise the limit (up to 10 MiB) with "
             "UpdateMaxRecordSize"));
   }

@@ -15,9 +15,16 @@
 
 namespace trireme {
 
+// `why` is an error of proto/common/records/record_headers.h.
+absl::Status InvalidHeaders(size_t index, const absl::Status& why);
+
 absl::Status CheckProducerId(absl::string_view id);
 absl::Status CheckPutRecordShape(const PutRecordRequest& request);
+absl::Status CheckRecordCount(size_t count, size_t records_max);
+// Of an encoded batch, it checks only the size and the numbers.
 absl::Status CheckPutRecordsShape(const PutRecordsRequest& request);
+// The part of that which concerns each record by itself.
+absl::Status CheckRecordShapes(std::span<const PutEntry> records);
 
 // Partition keys are optional in AUTO streams only. A ValidationException;
 // `is_batch`: of a PutRecords.
@@ -27,7 +34,7 @@ absl::Status CheckKeysGiven(const Stream& stream,
 // A producer's records can be told from copies of them in this stream.
 absl::Status CheckTakesNumbers(const Stream& stream);
 
-// Data and key together against the stream's limit.
+// Key, data and headers together against the stream's limit.
 absl::Status CheckRecordSizes(const Stream& stream,
                               std::span<const PutEntry> records);
 

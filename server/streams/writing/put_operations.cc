@@ -1,5 +1,6 @@
 #include "server/streams/writing/put_operations.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -9,9 +10,9 @@
 #include "server/base/api/replica_tasks.h"
 #include "server/base/api/when_all.h"
 #include "server/streams/writing/batch_encryption.h"
+#include "server/streams/writing/encoded_batches.h"
 #include "server/streams/writing/put_checks.h"
 #include "storage/base/errors.h"
-#include "storage/base/record.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
@@ -66,11 +67,13 @@ Task<absl::StatusOr<PutRecordsResponse>> PutOperations::PutRecords(
 }
 
 Task<absl::StatusOr<PutRecordsResponse>> PutOperations::Put(
-    const PutRecordsRequest& request, const PutOptions& options,
+    PutRecordsRequest& request, const PutOptions& options,
     RequestContext context) {
   CO_ASSIGN_OR_RETURN(const StreamRef ref,
                       ResolveStream(request.stream, parts_.router->account()));
   CO_ASSIGN_OR_RETURN(const Ticket ticket, Admit(ref, request));
+  CO_RETURN_IF_ERROR(OpenEncodedBatches(&request));
+  CO_RETURN_IF_ERROR(CheckStoresHeaders(request));
   CO_ASSIGN_OR_RETURN(StreamPtr stream,
                       co_await FindWritable(ref, request, options, context));
   PendingPut put(&request);
@@ -125,14 +128,22 @@ Task<absl::StatusOr<PutRecordsResponse>> PutOperations::Put(
 
 absl::StatusOr<Ticket> PutOperations::Admit(
     const StreamRef& ref, const PutRecordsRequest& request) const {
-  uint64_t bytes = 0;
-  for (const PutEntry& entry : request.records)
-    bytes += EncodedRecordBytes({entry.partition_key, entry.data});
   // One that is named by its number and not known here shares with the like.
   const StreamPtr stream =
       ref.id.has_value() ? parts_.router->FindHere(ref) : nullptr;
   return parts_.admission->Admit(stream == nullptr ? ref.name : stream->name,
-                                 bytes);
+                                 EncodedBytesOf(request));
+}
+
+absl::Status PutOperations::CheckStoresHeaders(
+    const PutRecordsRequest& request) const {
+  const auto has_headers = [](const PutEntry& entry) {
+    return !entry.headers.empty();
+  };
+  if (parts_.gate->HasReached(kHeadersFormatLevel) ||
+      std::ranges::none_of(request.records, has_headers))
+    return absl::OkStatus();
+  return parts_.gate->CheckStoresHeaders();
 }
 
 Task<absl::StatusOr<StreamPtr>> PutOperations::FindWritable(
@@ -228,12 +239,16 @@ absl::StatusOr<std::vector<GroupPut>> PutOperations::Route(
 void PutOperations::Encode(const PutRecordsRequest& request,
                            const Stream& stream, const Encryption& encryption,
                            const std::vector<GroupPut>& groups) const {
-  if (encryption.key == nullptr || groups.empty())
-    return EncodeBatches(request.records, groups);
+  if (encryption.key == nullptr || groups.empty()) {
+    return EncodeBatches(request, groups,
+                         parts_.gate->HasReached(kPassedFramesFormatLevel));
+  }
   std::vector<BatchToEncrypt> batches;
   for (const GroupPut& group : groups) {
-    for (size_t i = 0; i < group.batches.size(); ++i)
-      batches.push_back({group.batches[i], &group.body->puts[i]});
+    for (size_t i = 0; i < group.batches.size(); ++i) {
+      batches.push_back({group.batches[i], &group.body->puts[i],
+                         FindEncodedBatch(request, group.batches[i])});
+    }
   }
   // The requests of a sequence come one at a time, so they would use one core.
   const EncryptionWork work =

@@ -15,6 +15,7 @@
 #include "replication/replicas.h"
 #include "replication/workers.h"
 #include "server/base/api/api.h"
+#include "server/base/api/feature_gate.h"
 #include "server/base/api/router.h"
 #include "server/base/api/timers.h"
 #include "server/base/limits/admission.h"
@@ -34,6 +35,7 @@ class PutOperations {
   struct Parts {
     Router* router = nullptr;
     Replicas* replicas = nullptr;
+    const FeatureGate* gate = nullptr;
     const ShardLogs* logs = nullptr;
     FreshShards* fresh_shards = nullptr;
     Admission* admission = nullptr;
@@ -61,13 +63,14 @@ class PutOperations {
     uint64_t turn = 0;           // Its number in the request's sequence.
   };
 
-  Task<absl::StatusOr<PutRecordsResponse>> Put(const PutRecordsRequest& request,
+  Task<absl::StatusOr<PutRecordsResponse>> Put(PutRecordsRequest& request,
                                                const PutOptions& options,
                                                RequestContext context);
 
   // These are its steps, in order.
   absl::StatusOr<Ticket> Admit(const StreamRef& ref,
                                const PutRecordsRequest& request) const;
+  absl::Status CheckStoresHeaders(const PutRecordsRequest& request) const;
   Task<absl::StatusOr<StreamPtr>> FindWritable(const StreamRef& ref,
                                                const PutRecordsRequest& request,
                                                const PutOptions& options,
