@@ -62,8 +62,8 @@ void CheckFrame(Input& input) {
   const auto blocks = ExpandTierFrame(frame, stored);
   bool has_read = false;
   if (blocks.ok()) {
-    ForEachTierBlock(place, *blocks, 0, [&](const BlockView& block) {
-      CHECK(block.value == value);
+    ForEachTierBlock(place, *blocks, 0, [&](const StoredBlock& block) {
+      CHECK(block.stored.value == value);
       has_read = true;
       return true;
     }).IgnoreError();

@@ -201,7 +201,7 @@ absl::Status NoKeys() {
       "cannot decrypt a record: no data keys are available");
 }
 
-std::string NumberOf(const BatchOrigin& origin, uint32_t position) {
+std::string SequenceNumberAt(const BatchOrigin& origin, uint32_t position) {
   return SequenceNumber{origin.shard_created_s, origin.shard,
                         origin.first + position,
                         static_cast<uint64_t>(origin.arrival_ms / 1000)}
@@ -248,7 +248,8 @@ class BlockEncoder {
     for (RecordView record; reader.Next(&record);) {
       const absl::Status added = AddFrom(record, &reader);
       if (!added.ok())
-        return NameRecord(added, NumberOf(origin_, count_ + plain_count_));
+        return NameRecord(added,
+                          SequenceNumberAt(origin_, count_ + plain_count_));
     }
     AppendPlain();
     return reader.status();
@@ -301,7 +302,7 @@ class BlockEncoder {
   void AppendBlock(absl::string_view records, uint32_t count,
                    bool is_compressed, size_t expanded) {
     ShortFields fields;
-    fields.AddField(kSequenceNumberTag, NumberOf(origin_, count_));
+    fields.AddField(kSequenceNumberTag, SequenceNumberAt(origin_, count_));
     fields.AddNumber(kArrivalMsTag, static_cast<uint64_t>(origin_.arrival_ms));
     fields.AddNumber(kRecordCountTag, count);
     if (is_compressed) fields.AddNumber(kCompressionTag, v1::COMPRESSION_ZSTD);
@@ -338,7 +339,7 @@ absl::StatusOr<std::string> EncodeRecords(const BatchOrigin& origin,
   out.reserve(bytes);
 
   const ShortFields arrival = ArrivalField(origin.arrival_ms);
-  std::string number = NumberOf(origin, 0);
+  std::string number = SequenceNumberAt(origin, 0);
   RecordBatchReader reader(batch);
   RecordDecryptor decryptor(keys, origin.stream);
   while (reader.Next(&record)) {

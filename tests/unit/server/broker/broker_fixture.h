@@ -197,8 +197,8 @@ class InstantReplicas : public Replicas {
     outcome.stamp_ms = absl::ToUnixMillis(clock_->WallNow());
     std::vector<ShardBatch> pieces;
     for (const PutBatch& put : body.puts) {
-      ShardBatch& piece = pieces.emplace_back(
-          ShardBatch{put.shard, put.record_count, put.batch});
+      ShardBatch& piece = pieces.emplace_back(ShardBatch{
+          put.shard, put.record_count, put.batch, {}, put.expanded_bytes});
       if (put.stamp != nullptr) piece.stamped.push_back({0, put.stamp});
     }
     Payload payload = MakePayload(

@@ -81,8 +81,8 @@ class BackupHolesTest : public ::testing::Test {
     TierFrameBuilder frame;
     frame.Reset(log.LocalFrom(group_, log_));
     EXPECT_OK(log.TryRead(group_, log_, frame.frame().from, 1U << 20, 0,
-                          [&](const BlockView& block) {
-                            frame.Add(block);
+                          [&](const StoredBlock& block) {
+                            frame.Add(block.stored);
                             return true;
                           }));
     const std::string stored(frame.Finish(0));

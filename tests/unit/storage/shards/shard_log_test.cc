@@ -152,7 +152,7 @@ TEST(ShardLogTest, AnErrorOfTheReaderIsNoCorruptionOfTheStore) {
   replica.Command(1, OpenShards(1, {0}), kStart);
   replica.Apply(1, RecordsPayload(kStart, {{ShardOf(1, 0), {"a"}}}));
   const absl::Status error = absl::DataLossError("cannot decode it");
-  const auto fail = [&](const BlockView&) -> absl::StatusOr<bool> {
+  const auto fail = [&](const StoredBlock&) -> absl::StatusOr<bool> {
     return error;
   };
   const ShardLog& log = replica.state().shard_log();

@@ -54,7 +54,8 @@ class TieredStream {
       frame.Reset(state().shard_log().LocalFrom(kGroup, ShardOf(1, log)));
       EXPECT_OK(state().shard_log().TryRead(
           kGroup, ShardOf(1, log), frame.frame().from, 1U << 30, 0,
-          [&](const BlockView& block) {
+          [&](const StoredBlock& stored) {
+            const BlockView& block = stored.stored;
             if (block.arrival_ms < id.end_ms) frame.Add(block);
             return block.arrival_ms < id.end_ms;
           }));

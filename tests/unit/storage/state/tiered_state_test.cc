@@ -44,9 +44,9 @@ class TieredStateTest : public ::testing::Test {
     TierFrameBuilder frame;
     frame.Reset(log.LocalFrom(kGroup, log_));
     EXPECT_OK(log.TryRead(kGroup, log_, frame.frame().from, 1U << 20, 0,
-                          [&](const BlockView& block) {
+                          [&](const StoredBlock& block) {
                             if (count == 0) return false;
-                            frame.Add(block);
+                            frame.Add(block.stored);
                             return --count > 0;
                           }));
     const std::string stored(frame.Finish(0));

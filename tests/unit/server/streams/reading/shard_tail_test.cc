@@ -86,11 +86,12 @@ TEST_F(ShardTailsTest, BlocksComeFromThePositionOn) {
 TEST_F(ShardTailsTest, ATailThatIsFedFromTwoPositionsNeverSpansAGap) {
   const auto arrive = [this](Counter from, LogIndex index) {
     const Payload batch = MakePayload("");
+    const StoredBlock block{{.id = {.first = MakeCounter(index, 0)},
+                             .record_count = 1,
+                             .arrival_ms = 1'000}};
     tails_.OnArrived(
         GroupId(1), kShard, from,
-        {{std::make_shared<TailBlock>(kShard.stream, MakeCounter(index, 0), 1,
-                                      1'000, batch, *batch),
-          1}},
+        {{std::make_shared<TailBlock>(kShard.stream, block, batch)}},
         /*has_ended=*/false);
   };
   AwaitRecords();
@@ -120,8 +121,8 @@ TEST_F(ShardTailsTest, ABlockIsEncodedOnceForAllItsReaders) {
   AwaitRecords();
   Apply(5, {{kShard, {"a", "b"}}});
   const auto block = Find(MakeCounter(5, 0)).blocks.front();
-  const auto first = tails_.Encode(*block, ShardRow());
-  const auto second = tails_.Encode(*block, ShardRow());
+  const auto first = tails_.Encode(*block, ShardRow(), ReadForm::kRecords);
+  const auto second = tails_.Encode(*block, ShardRow(), ReadForm::kRecords);
   ASSERT_OK(first);
   EXPECT_EQ(first->bytes.get(), second->bytes.get());
   EXPECT_EQ(first->record_count, 2u);
@@ -171,8 +172,8 @@ TEST_F(ShardTailsTest, ABlockDoesNotKeepWhatItsEntryHasForUnreadShards) {
   const CommittedEntry partly = Entry(1, 5, RecordsPayload(1, data));
   tails_.OnApplied(partly, ResultOf(partly));
   EXPECT_EQ(partly.payload.use_count(), 1);
-  const auto encoded =
-      tails_.Encode(*Find(MakeCounter(5, 0)).blocks.at(0), ShardRow());
+  const auto encoded = tails_.Encode(*Find(MakeCounter(5, 0)).blocks.at(0),
+                                     ShardRow(), ReadForm::kRecords);
   ASSERT_OK(encoded);
   EXPECT_NE(encoded->bytes->find("read"), std::string::npos);
 
