@@ -30,6 +30,7 @@ if(TRIREME_CLIENT_ONLY)
   return()
 endif()
 
+include(StaticGrpc)
 include(CommonHeaders)
 trireme_common_headers(trireme_headers)
 trireme_common_headers(trireme_cold_headers)
