@@ -2,7 +2,7 @@
 # production (docs/internals/testing.md#the-production-profile).
 add_executable(rpc_call rpc_call.cc)
 target_link_libraries(rpc_call PRIVATE trireme_warnings absl::strings
-                      gRPC::grpc++ protobuf::libprotobuf)
+                      absl::synchronization gRPC::grpc++ protobuf::libprotobuf)
 add_dependencies(rpc_call delay_proxy trireme triremed)
 add_executable(delay_proxy delay_proxy.cc)
 target_link_libraries(delay_proxy PRIVATE trireme_warnings Threads::Threads)

@@ -133,8 +133,8 @@ class RpcConnection:
         )
         self.is_between_calls = True
 
-    def write(self, line):
-        print(line, file=self.process.stdin, flush=True)
+    def write(self, line, flush=True):
+        print(line, file=self.process.stdin, flush=flush)
 
     def read(self):
         line = self.process.stdout.readline()
@@ -158,7 +158,8 @@ class Stream:
         self.on_response = on_response
         self.is_sending = self.is_receiving = True
         connection.is_between_calls = False
-        connection.write(" ".join([*surface.rpcs()[method], token]))
+        # It goes out with the first request.
+        connection.write(" ".join([*surface.rpcs()[method], token]), flush=False)
 
     def send(self, **request):
         self.connection.write(json.dumps(request))

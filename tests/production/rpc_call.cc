@@ -6,9 +6,12 @@
 // for each request in protobuf's JSON, and an empty line. Its output is one
 // line of JSON for each response, an empty line, and a line with the status
 // code, and with the error's message and its details in Base64.
+#include <google/protobuf/any.pb.h>
 #include <google/protobuf/compiler/importer.h>
 #include <google/protobuf/descriptor_database.h>
+#include <google/protobuf/duration.pb.h>
 #include <google/protobuf/dynamic_message.h>
+#include <google/protobuf/timestamp.pb.h>
 #include <google/protobuf/util/json_util.h>
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/grpcpp.h>
@@ -27,6 +30,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/synchronization/mutex.h"
 #include "proto/common/check.h"
 #include "proto/common/protobuf_versions.h"
 
@@ -40,7 +44,9 @@ constexpr int kTimeoutSeconds = 60;
 class Call
     : public grpc::ClientBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer> {
  public:
-  explicit Call(const protobuf::MethodDescriptor* method) : method_(method) {}
+  Call(const protobuf::MethodDescriptor* method,
+       protobuf::MessageFactory* messages)
+      : method_(method), messages_(messages) {}
 
   grpc::Status Run(const std::shared_ptr<grpc::Channel>& channel,
                    const std::string& token, std::chrono::seconds timeout) {
@@ -68,7 +74,7 @@ class Call
  private:
   std::unique_ptr<protobuf::Message> New(const protobuf::Descriptor* type) {
     return std::unique_ptr<protobuf::Message>(
-        messages_.GetPrototype(type)->New());
+        messages_->GetPrototype(type)->New());
   }
 
   bool Send(const std::string& json) {
@@ -110,7 +116,7 @@ class Call
   }
 
   const protobuf::MethodDescriptor* const method_;
-  protobuf::DynamicMessageFactory messages_;
+  protobuf::MessageFactory* const messages_;
   grpc::ClientContext context_;
   grpc::ByteBuffer response_;
   std::promise<bool> written_;
@@ -133,14 +139,25 @@ std::shared_ptr<grpc::Channel> Connect(const char* address,
 
 int main(int argc, char** argv) {
   CHECK(argc >= 4, "usage: PROTO_DIRECTORY ADDRESS CA_FILE [TIMEOUT_SECONDS]");
+  // Otherwise std::getline takes a lock for each byte. Another thread writes
+  // while this one reads, so a read must not flush the output.
+  std::ios::sync_with_stdio(false);
+  std::cin.tie(nullptr);
+  // Debian's Abseil would track the order of all of gRPC's locks.
+  absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   const std::chrono::seconds timeout(argc > 4 ? std::stoi(argv[4])
                                               : kTimeoutSeconds);
   protobuf::compiler::DiskSourceTree sources;
   sources.MapPath("", argv[1]);
+  // A static link has only those well-known types that the program names.
+  protobuf::LinkMessageReflection<protobuf::Any>();
+  protobuf::LinkMessageReflection<protobuf::Duration>();
+  protobuf::LinkMessageReflection<protobuf::Timestamp>();
   protobuf::DescriptorPoolDatabase well_known(
       *protobuf::DescriptorPool::generated_pool());
   protobuf::compiler::SourceTreeDescriptorDatabase files(&sources, &well_known);
   const protobuf::DescriptorPool pool(&files);
+  protobuf::DynamicMessageFactory messages;
   const auto channel = Connect(argv[2], argv[3]);
   for (std::string line; std::getline(std::cin, line);) {
     std::vector<std::string> words =
@@ -150,7 +167,8 @@ int main(int argc, char** argv) {
     const protobuf::MethodDescriptor* const method =
         pool.FindMethodByName(words[1]);
     CHECK(method != nullptr, line);
-    const grpc::Status status = Call(method).Run(channel, words[2], timeout);
+    const grpc::Status status =
+        Call(method, &messages).Run(channel, words[2], timeout);
     std::cout << status.error_code() << ' '
               << absl::Base64Escape(status.error_message()) << ' '
               << absl::Base64Escape(status.error_details()) << '\n'
