@@ -1,6 +1,7 @@
 #include "tests/sim/fault_disk.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -17,7 +18,103 @@ uint64_t RoundUp(uint64_t value, uint64_t to) {
   return (value + to - 1) / to * to;
 }
 
+// The bytes of a file. Copies share their pages until one of them is written.
+class Pages {
+ public:
+  explicit Pages(uint64_t size = 0) { Resize(size); }
+
+  uint64_t size() const { return size_; }
+  void Resize(uint64_t size) {
+    // What is cut off must read as zeros if the file grows again.
+    if (size < size_) Write(size, std::string(size_ - size, '\0'));
+    size_ = size;
+    pages_.resize(RoundUp(size, kPageBytes) / kPageBytes);
+  }
+
+  // Returns fewer bytes at the end of the file.
+  std::string Read(uint64_t offset, uint64_t size) const {
+    std::string bytes;
+    if (offset >= size_) return bytes;
+    size = std::min(size, size_ - offset);
+    bytes.reserve(size);
+    ForEachPage(offset, size, [&](size_t page, size_t at, size_t count) {
+      if (pages_[page] == nullptr) {
+        bytes.append(count, '\0');
+      } else {
+        bytes.append(pages_[page]->data() + at, count);
+      }
+    });
+    return bytes;
+  }
+
+  void Write(uint64_t offset, absl::string_view bytes) {
+    CHECK(offset + bytes.size() <= size_);
+    ForEachPage(
+        offset, bytes.size(), [&](size_t page, size_t at, size_t count) {
+          std::shared_ptr<Page>& own = pages_[page];
+          if (own == nullptr || (own.use_count() > 1 && count == kPageBytes)) {
+            own = std::make_shared<Page>();
+          } else if (own.use_count() > 1) {
+            own = std::make_shared<Page>(*own);
+          }
+          std::copy_n(bytes.data(), count, own->data() + at);
+          bytes.remove_prefix(count);
+        });
+  }
+
+  // Copies `size` bytes at `source_offset` of `source` to `offset`.
+  void Copy(const Pages& source, uint64_t source_offset, uint64_t size,
+            uint64_t offset) {
+    ForEachPage(offset, size, [&](size_t page, size_t at, size_t count) {
+      if (count == kPageBytes && source_offset % kPageBytes == 0) {
+        pages_[page] = source.pages_[source_offset / kPageBytes];
+      } else {
+        Write(page * kPageBytes + at, source.Read(source_offset, count));
+      }
+      source_offset += count;
+    });
+  }
+
+ private:
+  static constexpr uint64_t kPageBytes = 4096;
+  using Page = std::array<char, kPageBytes>;
+
+  // Calls `take` with each page's index and its part of the range.
+  template <typename Take>
+  static void ForEachPage(uint64_t offset, uint64_t size, Take take) {
+    for (const uint64_t end = offset + size; offset < end;) {
+      const uint64_t at = offset % kPageBytes;
+      const uint64_t count = std::min(kPageBytes - at, end - offset);
+      take(offset / kPageBytes, at, count);
+      offset += count;
+    }
+  }
+
+  uint64_t size_ = 0;
+  std::vector<std::shared_ptr<Page>> pages_;  // Null: zeros.
+};
+
 }  // namespace
+
+struct FaultDisk::Node {
+  // The sectors a write touched, as the cache held them after it.
+  struct UnsyncedWrite {
+    uint64_t offset = 0;  // Of a sector.
+    Pages sectors;
+  };
+
+  // Puts up to `size` bytes of the write, from `at`, on the platter.
+  void Persist(const UnsyncedWrite& write, uint64_t at, uint64_t size) {
+    size = std::min(size, write.sectors.size() - at);
+    // The file may have been truncated since.
+    durable.Resize(std::max(durable.size(), write.offset + at + size));
+    durable.Copy(write.sectors, at, size, write.offset + at);
+  }
+
+  Pages cached;   // What reads see.
+  Pages durable;  // What is on the platter.
+  std::vector<UnsyncedWrite> unsynced;
+};
 
 class FaultFile : public File {
  public:
@@ -59,13 +156,6 @@ bool FaultDisk::Counts(int* countdown) {
   return (*countdown)-- == 0;
 }
 
-void FaultDisk::Put(std::string& content, uint64_t offset,
-                    absl::string_view bytes) {
-  if (content.size() < offset + bytes.size())
-    content.resize(offset + bytes.size());
-  std::copy(bytes.begin(), bytes.end(), content.begin() + offset);
-}
-
 absl::Status FaultDisk::CreateDirectory(const std::string&) {
   return absl::OkStatus();  // Directories exist by their files.
 }
@@ -94,8 +184,7 @@ absl::StatusOr<std::unique_ptr<File>> FaultDisk::CreateFile(
   free_bytes_ -= size;
   removed_.clear();
   auto node = std::make_shared<Node>();
-  node->cached.assign(size, '\0');
-  node->durable = node->cached;
+  node->durable = node->cached = Pages(size);
   files_[path] = node;
   return std::make_unique<FaultFile>(this, node, generation_);
 }
@@ -150,19 +239,26 @@ absl::Status FaultDisk::WriteNode(Node& node, uint64_t generation,
     return absl::UnavailableError("the process that opened the file is gone");
   const bool was_on = operations_ < operations_max_;
   absl::Status status = Change();
-  std::string bytes;
-  for (absl::string_view piece : pieces)
-    bytes.append(piece.data(), piece.size());
-  CHECK(offset + bytes.size() <= node.cached.size(),
+  uint64_t size = 0;
+  for (const absl::string_view piece : pieces) size += piece.size();
+  CHECK(offset + size <= node.cached.size(),
         "files have a fixed size: the write goes beyond the end");
   if (status.ok() && Counts(&writes_to_failure_))
     status = absl::InternalError("injected write error");
   // A write that fails may have been done in part.
-  if (!status.ok()) bytes.resize(was_on ? Random(bytes.size() + 1) : 0);
-  Put(node.cached, offset, bytes);
+  if (!status.ok()) size = was_on ? Random(size + 1) : 0;
+  uint64_t written = 0;
+  for (absl::string_view piece : pieces) {
+    piece = piece.substr(0, size - written);
+    node.cached.Write(offset + written, piece);
+    written += piece.size();
+  }
   const uint64_t begin = offset / kSectorBytes * kSectorBytes;
-  const uint64_t end = RoundUp(offset + bytes.size(), kSectorBytes);
-  node.unsynced.push_back({begin, node.cached.substr(begin, end - begin)});
+  const uint64_t end =
+      std::min(RoundUp(offset + size, kSectorBytes), node.cached.size());
+  Pages sectors(end - begin);
+  sectors.Copy(node.cached, begin, end - begin, 0);
+  node.unsynced.push_back({begin, std::move(sectors)});
   return status;
 }
 
@@ -175,8 +271,8 @@ absl::Status FaultDisk::SyncNode(Node& node, uint64_t generation) {
     Settle(node);
     return absl::InternalError("injected sync error");
   }
-  for (const UnsyncedWrite& write : node.unsynced)
-    Put(node.durable, write.offset, write.sectors);
+  for (const Node::UnsyncedWrite& write : node.unsynced)
+    node.Persist(write, 0, write.sectors.size());
   node.unsynced.clear();
   return absl::OkStatus();
 }
@@ -188,8 +284,7 @@ absl::StatusOr<std::string> FaultDisk::ReadNode(const Node& node,
   absl::MutexLock lock(&mu_);
   if (generation != generation_)
     return absl::UnavailableError("the process that opened the file is gone");
-  if (offset >= node.cached.size()) return std::string();
-  return node.cached.substr(offset, size);
+  return node.cached.Read(offset, size);
 }
 
 void FaultDisk::Restart() {
@@ -221,12 +316,11 @@ void FaultDisk::KillProcess() {
 
 void FaultDisk::Settle(Node& node) {
   enum Fate { kAll, kNothing, kTorn, kFates };
-  for (const UnsyncedWrite& write : node.unsynced) {
+  for (const Node::UnsyncedWrite& write : node.unsynced) {
     const uint64_t fate = Random(kFates);
     for (uint64_t at = 0; at < write.sectors.size(); at += kSectorBytes)
       if (fate == kAll || (fate == kTorn && Random(2) == 0))
-        Put(node.durable, write.offset + at,
-            absl::string_view(write.sectors).substr(at, kSectorBytes));
+        node.Persist(write, at, kSectorBytes);
   }
   node.unsynced.clear();
 }
@@ -254,17 +348,18 @@ void FaultDisk::SetFreeBytes(uint64_t bytes) {
 void FaultDisk::FlipBit(const std::string& path, uint64_t offset, int bit) {
   absl::MutexLock lock(&mu_);
   Node& node = *files_.at(path);
-  node.cached.at(offset) ^= static_cast<char>(1 << bit);
-  node.durable.at(offset) = node.cached.at(offset);
+  std::string byte = node.cached.Read(offset, 1);
+  byte.at(0) ^= static_cast<char>(1 << bit);
+  node.cached.Write(offset, byte);
+  node.durable.Write(offset, byte);
 }
 
 void FaultDisk::Overwrite(const std::string& path, uint64_t offset,
                           absl::string_view bytes) {
   absl::MutexLock lock(&mu_);
   Node& node = *files_.at(path);
-  CHECK(offset + bytes.size() <= node.cached.size());
-  Put(node.cached, offset, bytes);
-  Put(node.durable, offset, bytes);
+  node.cached.Write(offset, bytes);
+  node.durable.Write(offset, bytes);
 }
 
 void FaultDisk::Truncate(const std::string& path, uint64_t size) {
@@ -272,13 +367,13 @@ void FaultDisk::Truncate(const std::string& path, uint64_t size) {
   Node& node = *files_.at(path);
   CHECK(size <= node.cached.size());
   free_bytes_ += node.cached.size() - size;
-  node.cached.resize(size);
-  node.durable.resize(size);
+  node.cached.Resize(size);
+  node.durable.Resize(size);
 }
 
 std::string FaultDisk::Content(const std::string& path) const {
   absl::MutexLock lock(&mu_);
-  return files_.at(path)->cached;
+  return files_.at(path)->cached.Read(0, UINT64_MAX);
 }
 
 void FaultDisk::CopyFrom(const FaultDisk& other) {

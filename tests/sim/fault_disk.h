@@ -75,16 +75,7 @@ class FaultDisk : public FileSystem {
  private:
   friend class FaultFile;
 
-  // The sectors a write touched, as the cache held them after it.
-  struct UnsyncedWrite {
-    uint64_t offset = 0;  // Of a sector.
-    std::string sectors;
-  };
-  struct Node {
-    std::string cached;   // What reads see.
-    std::string durable;  // What is on the platter.
-    std::vector<UnsyncedWrite> unsynced;
-  };
+  struct Node;  // A file.
 
   uint64_t Random(uint64_t below) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   static bool Counts(int* countdown);
@@ -93,8 +84,6 @@ class FaultDisk : public FileSystem {
   // Any part of the unsynced writes reaches the platter, the rest never.
   void Settle(Node& node) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Restart() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  static void Put(std::string& content, uint64_t offset,
-                  absl::string_view bytes);
 
   // What File calls; `generation` tells the living from the dead.
   absl::Status WriteNode(Node& node, uint64_t generation, uint64_t offset,
