@@ -1,6 +1,10 @@
 // A thousand lives of a simulated cluster; more with build/bin/swarm.
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <span>
+#include <vector>
+
 #include "tests/sanitizers/slowdown.h"
 #include "tests/sim/swarm.h"
 
@@ -9,19 +13,50 @@ namespace {
 
 constexpr uint64_t kSeedsPerTest = ScaledDown(250);
 
-void RunSeeds(uint64_t first) {
+std::vector<SeedResult> RunSeeds(uint64_t first,
+                                 uint64_t count = kSeedsPerTest) {
   NameSeedOnAbort();
-  for (uint64_t seed = first; seed < first + kSeedsPerTest; ++seed) {
-    const SeedResult result = RunSeed(seed, /*trace=*/false);
-    for (const std::string& failure : result.failures) {
+  std::vector<SeedResult> results;
+  for (uint64_t seed = first; seed < first + count; ++seed) {
+    results.push_back(RunSeed(seed, /*trace=*/false));
+    for (const std::string& failure : results.back().failures) {
       ADD_FAILURE() << "seed " << seed << ": " << failure << "\n"
                     << HowToReplay(seed);
     }
-    if (::testing::Test::HasFailure()) return;
+    if (::testing::Test::HasFailure()) break;
   }
+  return results;
 }
 
-TEST(ClusterSimTest, NothingPromisedIsBrokenInTheFirstQuarter) { RunSeeds(1); }
+// Without many events, passing seeds would show little.
+void ExpectManyEvents(std::span<const SeedResult> results) {
+  SeedResult sum;
+  for (const SeedResult& result : results) {
+    sum.puts_acked += result.puts_acked;
+    sum.puts_acked_once += result.puts_acked_once;
+    sum.duplicates += result.duplicates;
+    sum.refused += result.refused;
+    sum.unknown += result.unknown;
+    sum.barriers_passed += result.barriers_passed;
+    sum.pulls += result.pulls;
+    sum.damages += result.damages;
+  }
+  EXPECT_GT(sum.puts_acked, 10'000u);
+  EXPECT_GT(sum.puts_acked_once, 5'000u);
+  EXPECT_GT(sum.duplicates, 1'000u);
+  EXPECT_GT(sum.refused, 1'000u);
+  EXPECT_GT(sum.unknown, 100u);
+  EXPECT_GT(sum.barriers_passed, 2'000u);
+  EXPECT_GT(sum.pulls, 100u);
+  EXPECT_GE(sum.damages, 1u);
+}
+
+TEST(ClusterSimTest, NothingPromisedIsBrokenInTheFirstQuarter) {
+  constexpr uint64_t kCountedSeeds = 100;
+  const std::vector<SeedResult> results =
+      RunSeeds(1, std::max(kSeedsPerTest, kCountedSeeds));
+  if (!HasFailure()) ExpectManyEvents(std::span(results).first(kCountedSeeds));
+}
 TEST(ClusterSimTest, NothingPromisedIsBrokenInTheSecondQuarter) {
   RunSeeds(1 + kSeedsPerTest);
 }
@@ -53,30 +88,6 @@ TEST(ClusterSimTest, TheSameSeedGivesTheSameTrace) {
     EXPECT_EQ(once.puts_acked, again.puts_acked) << "seed " << seed;
   }
   EXPECT_NE(RunSeed(1, false).trace_hash, RunSeed(2, false).trace_hash);
-}
-
-// Otherwise the above would show little.
-TEST(ClusterSimTest, LivesAreFullOfEvents) {
-  SeedResult sum;
-  for (uint64_t seed = 1; seed <= 100; ++seed) {
-    const SeedResult result = RunSeed(seed, /*trace=*/false);
-    sum.puts_acked += result.puts_acked;
-    sum.puts_acked_once += result.puts_acked_once;
-    sum.duplicates += result.duplicates;
-    sum.refused += result.refused;
-    sum.unknown += result.unknown;
-    sum.barriers_passed += result.barriers_passed;
-    sum.pulls += result.pulls;
-    sum.damages += result.damages;
-  }
-  EXPECT_GT(sum.puts_acked, 10'000u);
-  EXPECT_GT(sum.puts_acked_once, 5'000u);
-  EXPECT_GT(sum.duplicates, 1'000u);
-  EXPECT_GT(sum.refused, 1'000u);
-  EXPECT_GT(sum.unknown, 100u);
-  EXPECT_GT(sum.barriers_passed, 2'000u);
-  EXPECT_GT(sum.pulls, 100u);
-  EXPECT_GE(sum.damages, 1u);
 }
 
 }  // namespace
