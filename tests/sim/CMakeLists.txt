@@ -25,6 +25,7 @@ target_link_libraries(raft_swarm PRIVATE trireme_raft_sim trireme_warnings)
 add_library(trireme_cluster_sim STATIC
   sim_clients.cc
   sim_cluster.cc
+  sim_events.cc
   sim_faults.cc
   sim_fleet.cc
   sim_history.cc
@@ -63,5 +64,8 @@ target_compile_definitions(sim_test PRIVATE
   TRIREME_RAFT_SCENARIOS="${CMAKE_CURRENT_SOURCE_DIR}/scenarios/raft"
   TRIREME_STREAM_SCENARIOS="${CMAKE_CURRENT_SOURCE_DIR}/scenarios/stream")
 trireme_seldom_called(raft_swarm swarm sim_test)
+set(hot_libraries trireme_formats trireme_storage trireme_raft
+    trireme_replication trireme_fault_disk trireme_cluster_sim)
+trireme_link_first(sim_test ${hot_libraries} trireme_raft_sim trireme_stream_sim)
 
 add_subdirectory(node)

@@ -4,9 +4,10 @@
 #ifndef TRIREME_TESTS_SIM_SIM_EVENTS_H_
 #define TRIREME_TESTS_SIM_SIM_EVENTS_H_
 
-#include <algorithm>
+#include <cstddef>
 #include <cstdint>
-#include <memory>
+#include <functional>
+#include <queue>
 #include <utility>
 #include <vector>
 
@@ -25,43 +26,29 @@ class Events {
 
   Micros now() const { return now_; }
 
-  void At(Micros time, Run run) {
-    heap_.push_back({std::max(time, now_), next_number_++,
-                     std::make_unique<Run>(std::move(run))});
-    std::push_heap(heap_.begin(), heap_.end(), Later());
-  }
+  void At(Micros time, Run run);
   void After(Micros delay, Run run) { At(now_ + delay, std::move(run)); }
 
   // Runs everything up to and including the moment `until`.
-  void RunUntil(Micros until) {
-    while (!heap_.empty() && heap_.front().time <= until) RunNext();
-    now_ = std::max(now_, until);
-  }
+  void RunUntil(Micros until);
 
  private:
+  // The heap moves these much faster than it would move functions.
   struct Event {
     Micros time;
     uint64_t number;
-    std::unique_ptr<Run> run;  // The heap moves a pointer much faster.
-  };
+    size_t slot;  // In `runs_`.
 
-  struct Later {
-    bool operator()(const Event& a, const Event& b) const {
-      return a.time != b.time ? a.time > b.time : a.number > b.number;
+    bool operator>(const Event& other) const {
+      return time != other.time ? time > other.time : number > other.number;
     }
   };
 
-  void RunNext() {
-    std::pop_heap(heap_.begin(), heap_.end(), Later());
-    Event event = std::move(heap_.back());
-    heap_.pop_back();
-    now_ = event.time;
-    (*event.run)();
-  }
-
   Micros now_ = 0;
   uint64_t next_number_ = 0;
-  std::vector<Event> heap_;
+  std::priority_queue<Event, std::vector<Event>, std::greater<>> heap_;
+  std::vector<Run> runs_;
+  std::vector<size_t> free_slots_;
 };
 
 }  // namespace trireme::sim

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "absl/synchronization/mutex.h"
+
 namespace trireme::sim {
 
 bool SimFleet::HasGroup(int i, GroupId group) const {
@@ -117,6 +119,10 @@ void SimFleet::EndFaults() {
     node->EndFaults();
     if (!node->up()) node->Start();
   }
+}
+
+void SkipDeadlockDetection() {
+  absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
 }
 
 }  // namespace trireme::sim

@@ -74,6 +74,10 @@ class SimFleet {
   bool GroupsServe(bool (*enough)(int nodes, int knowing));
 };
 
+// Stops Abseil from tracking the order of locks in this process, which takes a
+// tenth of a long simulation's time. The unit tests keep tracking it.
+void SkipDeadlockDetection();
+
 }  // namespace trireme::sim
 
 #endif  // TRIREME_TESTS_SIM_SIM_FLEET_H_

@@ -39,11 +39,15 @@ std::string SimCommand(RecordId id, absl::string_view verb, ShardIndex shard) {
   return absl::StrCat(id, " ", verb, " ", shard.value());
 }
 
-SimState::Item SimState::Follow(const Item* before, GroupId group,
+SimTables& SimState::Item::MutableTables() {
+  if (tables == nullptr) tables = std::make_shared<SimTables>();
+  if (tables.use_count() > 1) tables = std::make_shared<SimTables>(*tables);
+  return *tables;
+}
+
+SimState::Item SimState::Follow(Item item, GroupId group,
                                 const CommittedEntry& entry,
                                 ApplyResult* result) const {
-  Item item;
-  if (before != nullptr) item = *before;
   item.since = events_ == nullptr ? 0 : events_->now();
   item.term = entry.term;
   item.payload = entry.has_payload ? entry.payload : nullptr;
@@ -73,9 +77,7 @@ SimState::Item SimState::Follow(const Item* before, GroupId group,
 
 AppliedBatch SimState::FollowStamped(const ShardBatch& batch, LogIndex index,
                                      Item* item) const {
-  auto tables = item->tables == nullptr
-                    ? std::make_shared<SimTables>()
-                    : std::make_shared<SimTables>(*item->tables);
+  SimTables* const tables = &item->MutableTables();
   const auto shard = tables->shards.find(batch.shard);
   const auto read = [&](ShardKey key,
                         ProducerRowId id) -> absl::StatusOr<ProducerRow> {
@@ -91,7 +93,6 @@ AppliedBatch SimState::FollowStamped(const ShardBatch& batch, LogIndex index,
     shard->second.next =
         MakeCounter(index, decision.batch.written.record_count);
   if (formed_) item->sealed = tables->Sum();
-  item->tables = std::move(tables);
   return std::move(decision.batch);
 }
 
@@ -99,10 +100,9 @@ void SimState::NoteRecords(const ShardBatch& batch, LogIndex index,
                            Item* item) const {
   const auto known = item->tables->shards.find(batch.shard);
   if (known == item->tables->shards.end() || known->second.next != 0) return;
-  auto tables = std::make_shared<SimTables>(*item->tables);
-  tables->shards[batch.shard].next = MakeCounter(index, batch.record_count);
-  item->sealed = tables->Sum();
-  item->tables = std::move(tables);
+  SimTables& tables = item->MutableTables();
+  tables.shards[batch.shard].next = MakeCounter(index, batch.record_count);
+  item->sealed = tables.Sum();
 }
 
 std::vector<ProducerRow> SimState::ProducersOf(GroupId group,
@@ -118,9 +118,7 @@ void SimState::FollowCommand(absl::string_view command,
                              const SimEntryPlace& place, Item* item,
                              ApplyResult* result) const {
   if (!formed_) return ApplyCommand(command, &item->sealed, result);
-  const SimTables none;
-  const SimTables& before = item->tables == nullptr ? none : *item->tables;
-  item->tables = ApplyToTables(before, place, *formed_, command, result);
+  ApplyToTables(place, *formed_, command, &item->MutableTables(), result);
   item->sealed = item->tables->Sum();
 }
 
@@ -163,9 +161,9 @@ absl::StatusOr<ApplyResult> SimState::Apply(const CommittedEntry& entry) {
                                 entry.index, " after ", group.items.size()));
     return absl::InternalError("out of order");
   }
-  group.items.push_back(
-      Follow(group.items.empty() ? nullptr : &group.items.back(), entry.group,
-             entry, &result));
+  Item before = group.items.empty() ? Item() : group.items.back();
+  if (group.items.size() > group.durable) group.items.back().tables = nullptr;
+  group.items.push_back(Follow(std::move(before), entry.group, entry, &result));
   // What was pulled and is applied now by the other way is of no more use.
   if (!group.staged.empty()) group.staged.erase(group.staged.begin());
   history_->OnApplied(node_, entry, result, group.items.back().stamp_ms,
@@ -281,16 +279,16 @@ absl::Status SimState::InstallChunk(GroupId id, absl::string_view chunk) {
     const LogIndex last = group.items.size() + group.staged.size();
     if (index <= last) continue;
     CHECK(index == last + 1, "a chunk leaves a gap");
-    const Item* before = !group.staged.empty()  ? &group.staged.back()
-                         : !group.items.empty() ? &group.items.back()
-                                                : nullptr;
+    Item before = !group.staged.empty()  ? group.staged.back()
+                  : !group.items.empty() ? group.items.back()
+                                         : Item();
     CommittedEntry entry;
     entry.index = index;
     entry.term = term;
     entry.has_payload = bytes != 0;
     if (entry.has_payload) entry.payload = MakePayload(std::string(payload));
     ApplyResult ignored;
-    group.staged.push_back(Follow(before, id, entry, &ignored));
+    group.staged.push_back(Follow(std::move(before), id, entry, &ignored));
   }
   return absl::OkStatus();
 }

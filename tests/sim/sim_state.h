@@ -62,6 +62,7 @@ class SimState : public ReplicatedState {
                              const AppliedPosition& position) override;
 
   // With the product's commands: what they have made of the group so far.
+  // The reference is valid until the next event.
   const SimTables& TablesOf(GroupId group) const;
   // As StateMachine's.
   std::vector<ProducerRow> ProducersOf(GroupId group, ShardKey shard) const;
@@ -85,8 +86,13 @@ class SimState : public ReplicatedState {
     Payload membership;    // AppliedPosition's, after this entry.
     int64_t stamp_ms = 0;  // The highest up to here.
     uint32_t sealed = 0;   // Bits of shards, after this entry.
-    SimTablesPtr tables;   // After this entry; null: empty.
     Micros since = 0;      // When this node had it.
+    // After this entry; null: empty. The next entry takes them over, unless a
+    // crash or a snapshot can make this entry the last one again.
+    std::shared_ptr<SimTables> tables;
+
+    // Copies the tables first if another item shares them.
+    SimTables& MutableTables();
   };
   struct Group {
     std::vector<Item> items;  // Applied; by index - 1.
@@ -100,8 +106,8 @@ class SimState : public ReplicatedState {
   bool MustWait(const Group& group) const;
   bool DiskIsFull() const;
   static AppliedPosition PositionAt(const Group& group, LogIndex index);
-  // What the state becomes when one more entry is applied.
-  Item Follow(const Item* before, GroupId group, const CommittedEntry& entry,
+  // What the state `item` becomes when one more entry is applied.
+  Item Follow(Item item, GroupId group, const CommittedEntry& entry,
               ApplyResult* result) const;
   void FollowCommand(absl::string_view command, const SimEntryPlace& place,
                      Item* item, ApplyResult* result) const;

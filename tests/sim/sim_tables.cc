@@ -173,25 +173,22 @@ uint32_t SimTables::Sum() const {
   return Crc32c(bytes);
 }
 
-SimTablesPtr ApplyToTables(const SimTables& before, const SimEntryPlace& place,
-                           const SimFormed& formed, absl::string_view bytes,
-                           ApplyResult* result) {
+void ApplyToTables(const SimEntryPlace& place, const SimFormed& formed,
+                   absl::string_view bytes, SimTables* tables,
+                   ApplyResult* result) {
   v1::Command command;
   CHECK(command.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())));
-  auto tables = std::make_shared<SimTables>(before);
   if (place.group == kMetaGroup && command.has_consumer_groups()) {
-    ApplyToConsumerGroups(place, command.consumer_groups(), tables.get(),
-                          result);
+    ApplyToConsumerGroups(place, command.consumer_groups(), tables, result);
   } else if (place.group == kMetaGroup && command.has_tables()) {
-    ApplyToItems(place, command.tables(), tables.get(), result);
+    ApplyToItems(place, command.tables(), tables, result);
   } else if (place.group == kMetaGroup) {
     CHECK(IsCatalogCommand(command), command.ShortDebugString());
-    ApplyToCatalog(place, formed, command, tables.get(), result);
+    ApplyToCatalog(place, formed, command, tables, result);
   } else {
     CHECK(IsShardCommand(command), command.ShortDebugString());
-    ApplyToShards(place, command, tables.get(), result);
+    ApplyToShards(place, command, tables, result);
   }
-  return tables;
 }
 
 }  // namespace trireme::sim

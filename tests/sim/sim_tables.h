@@ -1,6 +1,6 @@
 // SimTables is what the product's own commands (command.proto) have made of a
-// group: its catalogue, or its shards. An immutable value, decided by the same
-// pure functions as in the real state machine.
+// group: its catalogue, or its shards. The same pure functions decide it as in
+// the real state machine.
 #ifndef TRIREME_TESTS_SIM_SIM_TABLES_H_
 #define TRIREME_TESTS_SIM_SIM_TABLES_H_
 
@@ -47,7 +47,6 @@ struct SimTables {
   // Equal tables have equal sums.
   uint32_t Sum() const;
 };
-using SimTablesPtr = std::shared_ptr<const SimTables>;
 
 // What the cluster was formed with.
 struct SimFormed {
@@ -61,10 +60,10 @@ struct SimEntryPlace {
   int64_t stamp_ms = 0;
 };
 
-// The tables after a serialized v1::Command.
-SimTablesPtr ApplyToTables(const SimTables& before, const SimEntryPlace& place,
-                           const SimFormed& formed, absl::string_view command,
-                           ApplyResult* result);
+// Applies a serialized v1::Command.
+void ApplyToTables(const SimEntryPlace& place, const SimFormed& formed,
+                   absl::string_view command, SimTables* tables,
+                   ApplyResult* result);
 
 }  // namespace trireme::sim
 

@@ -121,6 +121,7 @@ StreamSim::StreamSim(uint64_t seed, int cells)
           &cluster_,
           [this](int at, const std::string& key) { return Route(at, key); }),
       workers_(&cluster_) {
+  SkipDeadlockDetection();
   cluster_.StartAll();
   cluster_.RunUntil([this] { return cluster_.AllServe(); }, 10 * kSecond);
   Watch();
@@ -164,10 +165,11 @@ void StreamSim::ShowCells() {
 
 void StreamSim::EndCells() {
   const Cells& cells = cluster_.cells();
-  const int leader = cluster_.LeaderOf(kMetaGroup);
-  for (uint32_t i = 1; i < cells.all().size() && leader >= 0; ++i) {
+  for (uint32_t i = 1; i < cells.all().size(); ++i) {
     const std::optional<GroupId> group = cells.AnyGroupOf(i);
     if (!group || !cells.IsLeaving(*group)) continue;
+    const int leader = cluster_.LeaderOf(kMetaGroup);
+    if (leader < 0) return;
     GroupLoop& loop = *cluster_.node(leader).loop();
     if (GroupsToHandOver(cells, i, loop.KnownNodes()) > 0) continue;
     loop.Propose(ProposalOfCommand(

@@ -143,6 +143,7 @@ SeedResult RunSeed(uint64_t seed, bool trace) {
   std::snprintf(replay_line, sizeof replay_line, "aborted; %s\n",
                 HowToReplay(seed).c_str());
   spdlog::set_level(trace ? spdlog::level::debug : spdlog::level::off);
+  SkipDeadlockDetection();
   SimCluster cluster(OptionsFor(seed, trace));
   Random choices(seed ^ 0xC11E);
   SimClients clients(&cluster, ClientsFor(choices));

@@ -1,9 +1,13 @@
 # The node simulator: whole servers on simulated machines
 # (docs/internals/testing.md#the-node-simulator).
+
+# Every event passes through these files, so they are optimized.
+add_library(trireme_sim_machine STATIC sim_machine.cc sim_stages.cc)
+target_link_libraries(trireme_sim_machine
+  PUBLIC trireme_cluster_sim PRIVATE trireme_warnings Boost::context)
+
 add_library(trireme_node_sim STATIC
   sim_buckets.cc
-  sim_machine.cc
-  sim_stages.cc
   sim_tier.cc
   sim_transport.cc
   store_disk.cc
@@ -23,8 +27,8 @@ add_library(trireme_node_sim STATIC
   years_story.cc
 )
 target_link_libraries(trireme_node_sim
-  PUBLIC trireme_cluster_sim trireme_server
-  PRIVATE trireme_warnings Boost::context nlohmann_json::nlohmann_json
+  PUBLIC trireme_sim_machine trireme_server
+  PRIVATE trireme_warnings nlohmann_json::nlohmann_json
           ${TRIREME_ROCKSDB} spdlog::spdlog)
 # Its plain lambdas return tasks (server/base/api/task.h).
 target_compile_definitions(trireme_node_sim PUBLIC TRIREME_PLAIN_TASKS)
@@ -36,6 +40,8 @@ target_link_libraries(node_swarm PRIVATE trireme_node_sim trireme_warnings
 # Symbols are resolved once, not again in the process of each seed.
 target_link_options(node_swarm PRIVATE LINKER:-z,now)
 trireme_seldom_called(trireme_node_sim node_swarm)
+trireme_link_first(node_swarm ${hot_libraries} trireme_sim_machine
+                   trireme_records trireme_data_path trireme_delivery_path)
 
 # The short set, in two halves that can run concurrently.
 set(seeds 150)

@@ -15,13 +15,13 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/synchronization/mutex.h"
 #include "nlohmann/json.hpp"
 #include "proto/common/check.h"
 #include "spdlog/spdlog.h"
 #include "storage/base/hash_key.h"
 #include "tests/sanitizers/slowdown.h"
 #include "tests/sim/node/years_story.h"
+#include "tests/sim/sim_fleet.h"
 
 namespace trireme::sim {
 namespace {
@@ -112,7 +112,7 @@ void RunStories(
   // Both only make the runs quicker: OpenSSL initializes itself once, and the
   // order of locks is not tracked.
   HashPartitionKey("");
-  absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
+  SkipDeadlockDetection();
   std::vector<Child> running;
   std::map<uint64_t, StoryResult> finished;  // Ahead of their turn.
   uint64_t next_seed = options.first_seed;
