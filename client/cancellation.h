@@ -3,6 +3,7 @@
 #ifndef TRIREME_CLIENT_CANCELLATION_H_
 #define TRIREME_CLIENT_CANCELLATION_H_
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -21,7 +22,7 @@ class Cancellation {
 
   // Runs every hook, once, on the calling thread.
   void Cancel();
-  bool cancelled() const;
+  bool cancelled() const { return cancelled_; }
 
   // False when cancelled before the time was over.
   bool WaitFor(absl::Duration duration);
@@ -47,7 +48,7 @@ class Cancellation {
   }
 
   mutable absl::Mutex mu_;
-  bool cancelled_ ABSL_GUARDED_BY(mu_) = false;
+  std::atomic<bool> cancelled_ = false;        // Changed under mu_.
   bool running_ ABSL_GUARDED_BY(mu_) = false;  // Hooks, outside the lock.
   uint64_t next_id_ ABSL_GUARDED_BY(mu_) = 1;
   std::map<uint64_t, std::function<void()>> hooks_ ABSL_GUARDED_BY(mu_);

@@ -22,8 +22,8 @@
 // Duplicates. When a call breaks, or the server answers InternalFailure,
 // nobody knows if the record was written: see Delivery.
 //
-// Bounded by unanswered_bytes_max and unanswered_records_max, and by
-// a window of the stream's records that begins at the oldest unanswered one:
+// Bounded by unanswered_bytes_max and unanswered_records_max, and with
+// exactly-once delivery by the window of record numbers:
 // Put waits, TryPut refuses. Put and Flush from any thread. Callbacks run on
 // the lanes' threads and must not call Put, Flush, Close or Abandon.
 //
@@ -58,9 +58,9 @@ class Producer {
   // Waits while the producer is full. `done` is called exactly once if this
   // returns OK, and not at all otherwise. Errors: InvalidArgument (a key that
   // is not UTF-8, has more than 256 characters, or none unless keys_optional;
-  // an explicit hash key that is none; a record over 10 MiB; options that are
-  // out of their ranges or exclude each other), Cancelled after Close or
-  // Client::Cancel.
+  // an explicit hash key that is none; headers beyond their limits; a record
+  // over 10 MiB; options that are out of their ranges or exclude each other),
+  // Cancelled after Close or Client::Cancel.
   absl::Status Put(ProducerRecord record, PutCallback done);
   PutFuture Put(ProducerRecord record);
 

@@ -34,12 +34,12 @@ struct ProducerMetrics {
   uint64_t user_records_pending = 0;   // Their outcomes are not told yet.
   uint64_t user_records_put = 0;
   uint64_t user_records_failed = 0;    // An unknown outcome is one too.
-  uint64_t user_records_data_put = 0;  // Bytes, without keys.
-  uint64_t pending_bytes = 0;          // With keys.
+  uint64_t user_records_data_put = 0;  // Bytes of data alone.
+  uint64_t pending_bytes = 0;          // With keys and headers.
   uint64_t container_records_put = 0;
   uint64_t requests_sent = 0;
   uint64_t container_records_sent = 0;  // In all requests, repeated ones too.
-  uint64_t container_bytes_sent = 0;    // Their data, compressed or not.
+  uint64_t container_bytes_sent = 0;    // After compression.
   uint64_t retries = 0;  // Container records that were sent again.
   // Why attempts to put a container record failed, and records that expired. 64
   // codes are told apart; others count as "Other".

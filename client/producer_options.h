@@ -49,11 +49,10 @@ struct AggregationOptions {
   absl::Duration buffered_time_max = absl::Milliseconds(100);
 };
 
-// Compresses the data of records, or whole aggregates, when that makes them
-// smaller (client/internal/format/compression.h). Readers must ask for it:
-// `trireme get --deaggregate`, client/unpack.h; others see zstd's bytes.
+// Compresses each shard's batch of 8 KiB or more with zstd. All readers get the
+// records as they were put.
 struct CompressionOptions {
-  int level = 3;  // 1..19.
+  int level = 1;  // 1..19.
 };
 
 inline constexpr int kRequestRecordsMax = 500;
@@ -61,8 +60,8 @@ inline constexpr int kRequestRecordsMax = 500;
 struct ProducerOptions {
   std::string stream_name;
   int lanes = 1;  // To each node that takes requests; 1..1,000.
-  // Buffered, queued and sent together: their keys and data, and how many. A
-  // record of any size is taken while there is less.
+  // Buffered, queued and sent together: their ProducerRecord::bytes, and how
+  // many. A record of any size is taken while there is less.
   uint64_t unanswered_bytes_max = 32 << 20;
   uint64_t unanswered_records_max = 500'000;
   // What one request takes: 1..500 records (500: as many as the service takes
@@ -83,7 +82,8 @@ struct ProducerOptions {
   // one it has an id of this run's alone.
   std::optional<ProducerIdentity> identity = std::nullopt;
   std::optional<AggregationOptions> aggregation = std::nullopt;
-  std::optional<CompressionOptions> compression = std::nullopt;
+  // std::nullopt turns it off.
+  std::optional<CompressionOptions> compression = CompressionOptions();
   // For a stream whose record distribution strategy is AUTO. To any other a
   // record without a key fails its whole request.
   bool keys_optional = false;

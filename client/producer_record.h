@@ -5,10 +5,12 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "client/header.h"
 
 namespace trireme::client {
 
@@ -20,8 +22,16 @@ struct ProducerRecord {
   // From Put until the record is given up with DEADLINE_EXCEEDED/Expired, in
   // place of delivery_timeout.
   std::optional<absl::Duration> time_to_live = std::nullopt;
+  // Up to 100, with names of 1 to 256 bytes of UTF-8, and 32 KiB in all.
+  std::vector<Header> headers = {};
 
-  uint64_t bytes() const { return partition_key.size() + data.size(); }
+  // What the limits count.
+  uint64_t bytes() const {
+    uint64_t sum = partition_key.size() + data.size();
+    for (const Header& header : headers)
+      sum += header.name.size() + header.value.size() + 4;
+    return sum;
+  }
 };
 
 struct PutOutcome {
@@ -35,7 +45,9 @@ struct PutOutcome {
   bool content_differs = false;
 };
 
-using PutCallback = absl::AnyInvocable<void(absl::StatusOr<PutOutcome>)>;
+// The outcome is valid only during the call. A callback that takes it by value
+// gets a copy, which costs two allocations.
+using PutCallback = absl::AnyInvocable<void(const absl::StatusOr<PutOutcome>&)>;
 
 }  // namespace trireme::client
 

@@ -8,6 +8,10 @@ namespace trireme {
 // A starting node rejects a call that has this key, instead of holding it.
 inline constexpr char kFailFastKey[] = "trireme-fail-fast";
 
+// The response headers of PutRecordsStream have this key if the node takes
+// encoded records and headers.
+inline constexpr char kEncodedRecordsKey[] = "trireme-encoded-records";
+
 // A node's health service knows a service with this prefix and the ID of its
 // cluster, so a client can check the cluster without showing credentials.
 inline constexpr char kClusterServicePrefix[] = "trireme.cluster.";

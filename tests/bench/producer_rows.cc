@@ -43,7 +43,7 @@ void ReadBack(Variant& variant) {
   const double cpu_before = cluster.CpuMilliseconds();
   const int64_t start = SteadyNow();
   Subscribers subscribers(cluster.client(), stream, shards,
-                          variant.record_bytes);
+                          variant.record_bytes, Subscribers::Timing::kNone);
   subscribers.AwaitRecords(variant.written);
   const auto count = static_cast<double>(variant.written);
   variant.read_rate.push_back(count * 1e9 /
@@ -97,9 +97,7 @@ Row MeasureProducer(const Scale& scale) {
   plain.stream_name = cluster.MakeStream(kProducerShards);
   client::ProducerOptions aggregated = plain;
   aggregated.aggregation.emplace();
-  client::ProducerOptions compressed = aggregated;
-  compressed.compression.emplace();
-  std::vector<double> rates, plain_rates, ratios, unary, packed, cpu, plain_cpu,
+  std::vector<double> rates, plain_rates, ratios, unary, cpu, plain_cpu,
       own_cpu, plain_own_cpu, members;
   for (int i = 0; i < scale.repetitions; ++i) {
     unary.push_back(RunUnary(channels, plain.stream_name, kProducerRecordBytes,
@@ -109,10 +107,6 @@ Row MeasureProducer(const Scale& scale) {
         cluster, plain, Samples(kProducerRecordBytes), scale.measured_s);
     const ProducerResult many = RunProducer(
         cluster, aggregated, Samples(kProducerRecordBytes), scale.measured_s);
-    packed.push_back(RunProducer(cluster, compressed,
-                                 Samples(kProducerRecordBytes),
-                                 scale.measured_s)
-                         .records_per_s);
     rates.push_back(many.records_per_s);
     plain_rates.push_back(one.records_per_s);
     ratios.push_back(many.records_per_s / one.records_per_s);
@@ -134,7 +128,6 @@ Row MeasureProducer(const Scale& scale) {
   row.reached = Median(ratios) / kTimesPlainMin;
   row.details = {{"PutRecord one at a time /s", Median(unary)},
                  {"times that", Median(rates) / Median(unary)},
-                 {"compressed too /s", Median(packed)},
                  {"cluster's CPU us/record", Median(cpu)},
                  {"not aggregated", Median(plain_cpu)},
                  {"producer's CPU us/record", Median(own_cpu)},
@@ -222,9 +215,8 @@ Row MeasureBulk(const Scale& scale) {
   variants[1].record_bytes = kProducerRecordBytes;
   variants[2].title = "1 KiB, random";
   variants[2].kind = SampleKind::kRandom;
-  variants[3].title = "1 KiB, compressed by the producer";
-  variants[3].options.aggregation.emplace();
-  variants[3].options.compression = client::CompressionOptions{.level = 1};
+  variants[3].title = "1 KiB, compressed by the nodes";
+  variants[3].options.compression.reset();
   for (const size_t plain : {0, 1}) {
     variants[plain].is_read = true;
     Variant encrypted = variants[plain];

@@ -12,6 +12,7 @@
 #include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/input_message.h"
+#include "tests/unit/client/marked_frame.h"
 
 namespace trireme::aggregation_fuzz {
 namespace {
@@ -66,10 +67,7 @@ void WriteAndRead(Input& input) {
   }
   std::string data = aggregate.Encode();
   CHECK(data.size() == aggregate.bytes());
-  client::Compressor compressor(3);
-  if (auto compressed = compressor.Compress(data); compressed.has_value()) {
-    data = *compressed;
-  }
+  data = MarkedFrame(data);
   v1::Record record;
   record.set_data(data);
   std::vector<UserRecord> read;

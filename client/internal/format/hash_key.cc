@@ -1,5 +1,10 @@
 #include "client/hash_key.h"
 
+#include <endian.h>
+
+#include <bit>
+#include <cstdint>
+
 #include "absl/strings/str_format.h"
 #include "proto/common/records/aggregated_record.h"
 
@@ -12,11 +17,8 @@ std::optional<HashKey> HashKeyOf(absl::string_view partition_key,
   if (!explicit_hash_key.empty()) return ParseHashKey(explicit_hash_key);
   const std::optional<Md5Digest> digest = Md5(partition_key);
   if (!digest.has_value()) return std::nullopt;
-  HashKey hash = 0;  // Read big-endian.
-  for (const char byte : *digest) {
-    hash = hash << 8 | static_cast<unsigned char>(byte);
-  }
-  return hash;
+  const auto halves = std::bit_cast<std::array<uint64_t, 2>>(*digest);
+  return absl::MakeUint128(be64toh(halves[0]), be64toh(halves[1]));
 }
 
 std::optional<HashKey> ParseHashKey(absl::string_view text) {

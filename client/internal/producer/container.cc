@@ -7,6 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "client/error.h"
 #include "client/internal/producer/producer_shared.h"
+#include "client/status_macros.h"
+#include "proto/common/records/plain_record.h"
+#include "proto/common/records/record_headers.h"
 
 namespace trireme::client {
 namespace {
@@ -35,21 +38,28 @@ const std::shared_ptr<const Container::ShardName>& NoShard() {
 
 }  // namespace
 
+absl::Status EncodeCheckedHeaders(const std::vector<Header>& headers,
+                                  std::string& encoded) {
+  for (const Header& header : headers)
+    CLIENT_RETURN_IF_ERROR(AddHeader({header.name, header.value}, &encoded));
+  return CheckHeaders(encoded);
+}
+
 Container::Container(UserPut put, const ShardMap::Shard* shard)
     : shard_(shard), record_(std::move(put.record)), made_for_(NoShard()) {
   AddMember(std::move(put.member));
 }
 
 Container::Container(UserPut put, const ShardMap::Shard& shard)
-    : aggregate_(std::make_unique<Aggregate>()),
+    : aggregate_(put.record.headers.empty() ? std::make_unique<Aggregate>()
+                                            : nullptr),
       made_for_(std::make_shared<ShardName>(shard.id, shard.stream_id,
                                             shard.range_digest)) {
-  aggregate_->Add(std::move(put.record));
-  AddMember(std::move(put.member));
+  PutBack(std::move(put));
 }
 
 void Container::AddMember(Member member) {
-  bytes_ += member.bytes();
+  bytes_ += member.bytes;
   expires_ = std::min(expires_, member.expires);
   members_.push_back(std::move(member));
 }
@@ -74,8 +84,7 @@ void Container::Seal() {
   aggregate_.reset();
 }
 
-void Container::FillEntry(Compressor* compressor,
-                          v1::PutRecordsEntry* entry) const {
+void Container::FillEntry(v1::PutRecordsEntry* entry) const {
   if (is_aggregate()) {
     entry->set_partition_key(kAggregatePartitionKey);
     entry->set_explicit_hash_key(HashKeyText(aggregate_->FirstHashKey()));
@@ -84,15 +93,23 @@ void Container::FillEntry(Compressor* compressor,
     entry->set_partition_key(record_.partition_key);
     entry->set_explicit_hash_key(record_.explicit_hash_key);
     entry->set_data(record_.data);
+    for (const Header& header : record_.headers) {
+      v1::RecordHeader& added = *entry->add_headers();
+      added.set_name(header.name);
+      added.set_value(header.value);
+    }
   }
   entry->set_number(number);
   entry->set_shard_id(shard_id());
   entry->set_range_digest(made_for_->range_digest);
-  if (compressor == nullptr) return;
-  if (auto compressed = compressor->Compress(entry->data());
-      compressed.has_value()) {
-    entry->set_data(*std::move(compressed));
-  }
+}
+
+void Container::AppendTo(std::string& encoded_records) const {
+  std::string headers;
+  // Put has checked them.
+  EncodeCheckedHeaders(record_.headers, headers).IgnoreError();
+  AppendPlainRecord({record_.partition_key, record_.data, headers},
+                    &encoded_records);
 }
 
 void Container::Succeed(Container&& container, PutOutcome outcome,

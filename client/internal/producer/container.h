@@ -16,7 +16,6 @@
 #include "absl/time/time.h"
 #include "client/hash_key.h"
 #include "client/internal/format/aggregation.h"
-#include "client/internal/format/compression.h"
 #include "client/internal/producer/outcomes.h"
 #include "client/internal/rpc/shard_map.h"
 #include "client/producer_options.h"
@@ -30,13 +29,9 @@ struct UserPut {
   Member member;
 };
 
-// What a batch of its shard holds of a record (records.proto, RecordBatch).
-struct BatchedRecord {
-  const ShardMap::Shard* shard;
-  absl::string_view partition_key;
-  absl::string_view data;
-  uint64_t number;  // 0: none.
-};
+// Errors: InvalidArgument if they exceed a limit.
+absl::Status EncodeCheckedHeaders(const std::vector<Header>& headers,
+                                  std::string& encoded);
 
 // About what an entry of a request has besides its partition key and data.
 inline constexpr uint64_t kEntryFieldBytes = 64;
@@ -52,7 +47,7 @@ class Container {
   // `shard`: which it belongs to; lives as long as records of its producer are
   // under way. Null: not known.
   explicit Container(UserPut put, const ShardMap::Shard* shard = nullptr);
-  // Others of `shard` may join it.
+  // Others of `shard` may join it, unless it has headers.
   Container(UserPut put, const ShardMap::Shard& shard);
 
   // Takes the record if the limits allow it.
@@ -73,17 +68,17 @@ class Container {
   const std::string& shard_id() const { return made_for_->shard_id; }
   const std::string& stream_id() const { return made_for_->stream_id; }
 
-  // `compressor`: null for none.
-  void FillEntry(Compressor* compressor, v1::PutRecordsEntry* entry) const;
+  bool has_headers() const { return !record_.headers.empty(); }
+  void FillEntry(v1::PutRecordsEntry* entry) const;
 
   // Its partition key alone says where it belongs, and the shard is known.
   bool may_be_batched() const {
     return shard_ != nullptr && record_.explicit_hash_key.empty();
   }
   // Of one that may be batched.
-  BatchedRecord Batched() const {
-    return {shard_, record_.partition_key, record_.data, number};
-  }
+  const ShardMap::Shard* shard() const { return shard_; }
+  uint64_t bytes() const { return bytes_; }
+  void AppendTo(std::string& encoded_records) const;
 
   // What is told when it ends with `why`.
   const absl::Status& Error(const absl::Status& why) const {
@@ -116,7 +111,8 @@ class Container {
   // It is the same for containers that must be stored in order.
   size_t Chain() const;
 
-  // In exactly-once delivery; it is the container's in all attempts. 0: none.
+  // In exactly-once delivery; it is the container's in all attempts. 0: none,
+  // or none yet.
   uint64_t number = 0;
   int attempts = 0;
   absl::Status last_error;

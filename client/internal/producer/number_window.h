@@ -6,12 +6,16 @@
 #ifndef TRIREME_CLIENT_INTERNAL_PRODUCER_NUMBER_WINDOW_H_
 #define TRIREME_CLIENT_INTERNAL_PRODUCER_NUMBER_WINDOW_H_
 
+#include <atomic>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <span>
+#include <utility>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
+#include "absl/time/clock.h"
 #include "absl/time/time.h"
 
 namespace trireme::client {
@@ -22,9 +26,26 @@ class NumberWindow {
   // that Take gives, and what lanes need to put records again.
   static constexpr size_t kSize = 61'440;
   static constexpr size_t kReserve = 4'096;
+  static constexpr size_t kRunMax = 5'000;
 
-  // `first`: 1 or more.
-  explicit NumberWindow(uint64_t first) : oldest_(first) {}
+  // `first`: 1 or more. `on_room` is called without the lock when the window
+  // is no longer full.
+  explicit NumberWindow(
+      uint64_t first, std::function<void()> on_room = [] {})
+      : on_room_(std::move(on_room)), oldest_(first) {}
+
+  // The first of `count` consecutive numbers, at most kRunMax. 0 while it is
+  // full, whatever the count, so that short runs do not starve long ones.
+  uint64_t TryTakeRun(size_t count) {
+    absl::MutexLock lock(&mu_);
+    return is_full_ ? 0 : Add(count);
+  }
+  bool is_full() const { return is_full_; }
+  // The last moment up to `now` at which it was.
+  absl::Time FullUntil(absl::Time now) const {
+    absl::MutexLock lock(&mu_);
+    return is_full_ ? now : full_until_;
+  }
 
   // The next number; waits while the oldest one is too far behind. 0 when
   // closed.
@@ -52,12 +73,16 @@ class NumberWindow {
   // Its record will not be sent any more.
   void Settle(uint64_t number) { Settle({&number, 1}); }
   void Settle(std::span<const uint64_t> numbers) {
-    absl::MutexLock lock(&mu_);
-    for (const uint64_t number : numbers) settled_[number - oldest_] = true;
-    while (!settled_.empty() && settled_.front()) {
-      settled_.pop_front();
-      ++oldest_;
+    {
+      absl::MutexLock lock(&mu_);
+      for (const uint64_t number : numbers) settled_[number - oldest_] = true;
+      for (; !settled_.empty() && settled_.front(); ++oldest_)
+        settled_.pop_front();
+      if (!is_full_ || !HasRoomForRun()) return;
+      is_full_ = false;
+      full_until_ = absl::Now();
     }
+    on_room_();
   }
   uint64_t oldest() const {
     absl::MutexLock lock(&mu_);
@@ -70,15 +95,24 @@ class NumberWindow {
   }
 
  private:
-  uint64_t Add() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    settled_.push_back(false);
-    return oldest_ + settled_.size() - 1;
+  uint64_t Add(size_t count = 1) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    settled_.resize(settled_.size() + count);
+    if (!HasRoomForRun()) is_full_ = true;
+    return oldest_ + settled_.size() - count;
+  }
+  bool HasRoomForRun() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    return settled_.size() + kRunMax <= kSize;
   }
   bool HasRoomOrClosed() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     return closed_ || settled_.size() < kSize;
   }
 
+  // Set at construction.
+  const std::function<void()> on_room_;
+
   mutable absl::Mutex mu_;
+  std::atomic<bool> is_full_ = false;  // Changed under mu_.
+  absl::Time full_until_ ABSL_GUARDED_BY(mu_) = absl::InfinitePast();
   uint64_t oldest_ ABSL_GUARDED_BY(mu_);
   std::deque<bool> settled_ ABSL_GUARDED_BY(mu_);  // From oldest_ on.
   bool closed_ ABSL_GUARDED_BY(mu_) = false;

@@ -9,26 +9,21 @@ bool OpenContainers::IsTooLarge(const ProducerRecord& record) const {
   return Aggregate().BytesWith(record) > limits_.aggregate_bytes_max;
 }
 
-bool OpenContainers::Add(UserPut& put, const ShardMap::Shard& shard,
-                         uint64_t& number, std::deque<Container>& sealed) {
+void OpenContainers::Add(UserPut put, const ShardMap::Shard& shard,
+                         std::deque<Container>& sealed) {
   // One that lives shorter is not to expire here.
   const absl::Time put_at = put.member.put_at;
   const absl::Time seal_at =
       put_at +
       std::min(limits_.buffered_time_max, (put.member.expires - put_at) / 2);
   auto open = open_.find(shard.range.first);
-  if (open == open_.end() || !open->second.Join(put, limits_)) {
-    if (numbered_ && number == 0) return false;
+  const bool has_headers = !put.record.headers.empty();
+  if (open == open_.end() || has_headers || !open->second.Join(put, limits_)) {
     if (open != open_.end()) Seal(open, sealed);
-    if (IsTooLarge(put.record)) {
-      Container& alone = sealed.emplace_back(std::move(put), shard);
-      alone.number = std::exchange(number, 0);
-      alone.Seal();
-      return true;
-    }
+    if (has_headers || IsTooLarge(put.record))
+      return sealed.emplace_back(std::move(put), shard).Seal();
     open = open_.emplace(shard.range.first, Container(std::move(put), shard))
                .first;
-    open->second.number = std::exchange(number, 0);
   }
   Container& container = open->second;
   container.seal_at = std::min(container.seal_at, seal_at);
@@ -36,7 +31,6 @@ bool OpenContainers::Add(UserPut& put, const ShardMap::Shard& shard,
   if (container.members().size() >= limits_.aggregate_records_max) {
     Seal(open, sealed);
   }
-  return true;
 }
 
 void OpenContainers::Seal(ByShard::iterator open,

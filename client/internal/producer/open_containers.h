@@ -18,15 +18,12 @@ namespace trireme::client {
 
 class OpenContainers {
  public:
-  // `numbered`: each container has a number.
-  OpenContainers(const AggregationOptions& limits, bool numbered)
-      : limits_(limits), numbered_(numbered) {}
+  explicit OpenContainers(const AggregationOptions& limits) : limits_(limits) {}
 
-  // To the aggregate of its shard, or alone if it is too large for one. What is
-  // full goes to `sealed`, and before a record that goes alone what was put
-  // before it. False when that needs a number and there is none (0): then
-  // nothing has changed. A number that is used is 0 afterwards.
-  bool Add(UserPut& put, const ShardMap::Shard& shard, uint64_t& number,
+  // To the aggregate of its shard, or alone if it has headers or is too large
+  // for one. What is full goes to `sealed`, and before a record that goes alone
+  // what was put before it.
+  void Add(UserPut put, const ShardMap::Shard& shard,
            std::deque<Container>& sealed);
   // Those that have waited long enough.
   void SealDue(absl::Time now, std::deque<Container>& sealed);
@@ -46,7 +43,6 @@ class OpenContainers {
 
   // Set at construction.
   const AggregationOptions limits_;
-  const bool numbered_;
 
   ByShard open_;
   absl::Time seal_at_ = absl::InfiniteFuture();

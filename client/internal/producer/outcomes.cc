@@ -30,12 +30,8 @@ void Outcomes::AddWritten(std::span<Member> members, PutOutcome first) {
 
 void Outcomes::Told::Call() && {
   for (PutCallback& done : callbacks) {
-    if (&done == &callbacks.back()) {
-      if (done) done(std::move(outcome));
-      return;
-    }
     if (done) done(outcome);
-    ++outcome->sub_sequence_number;
+    if (outcome.ok()) ++outcome->sub_sequence_number;
   }
 }
 

@@ -27,14 +27,12 @@ struct Member {
   absl::Time put_at;
   absl::Time expires;
   uint64_t tag = 0;
-  uint64_t key_bytes = 0;
-  uint64_t data_bytes = 0;
+  uint32_t bytes = 0;  // As ProducerRecord counts them.
+  uint32_t data_bytes = 0;
   pid_t thread = 0;  // That has put it.
   ByteBudget::Half half = 0;
   bool has_time_to_live = false;  // Of its own.
   bool is_told = false;
-
-  uint64_t bytes() const { return key_bytes + data_bytes; }
 };
 
 // The times up to which records have expired.
@@ -67,12 +65,15 @@ class Outcomes {
   void AddContainer() { ++counts_.container_records_put; }
   // It needs no room any more.
   void Release(const Member& member) {
-    bytes_ += member.bytes();
+    bytes_ += member.bytes;
     ++records_[member.half];
   }
   // It will not be sent any more. 0: none.
   void Settle(uint64_t number) {
     if (number != 0) numbers_.push_back(number);
+  }
+  void Settle(std::span<const uint64_t> numbers) {
+    numbers_.insert(numbers_.end(), numbers.begin(), numbers.end());
   }
   void AddRequestTime(absl::Duration time) { counts_.request_time.Add(time); }
 
@@ -86,7 +87,7 @@ class Outcomes {
 
  private:
   // Members that share a record, and the outcome of the first. The others' are
-  // copied from it as they are told, outside the lane's lock.
+  // made from it as they are told, outside the lane's lock.
   struct Told {
     absl::InlinedVector<PutCallback, 1> callbacks;  // Null: nobody waits.
     absl::StatusOr<PutOutcome> outcome;

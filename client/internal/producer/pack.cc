@@ -1,45 +1,49 @@
 #include "client/internal/producer/pack.h"
 
-#include <algorithm>
-#include <utility>
+#include <numeric>
+
+#include "proto/common/records/record_headers.h"
 
 namespace trireme::client {
 
-Pack::Pack(Size expected) {
-  records_.reserve(expected.records);
-  // Keys and data differ in length.
-  bytes_.reserve(expected.bytes + expected.bytes / 8);
+void Pack::NumberFrom(uint64_t first) {
+  numbers_.resize(members_.size());
+  std::iota(numbers_.begin(), numbers_.end(), first);
 }
 
-void Pack::Add(UserPut& put, const ShardMap::Shard& shard, uint64_t number) {
-  expires_ = std::min(expires_, put.member.expires);
-  records_.push_back({std::move(put.member), &shard, number, bytes_.size()});
-  bytes_.append(put.record.partition_key).append(put.record.data);
-}
-
-void Pack::Add(const Pack& from, Record& record) {
-  const size_t offset = bytes_.size();
-  bytes_.append(from.bytes_, record.offset, record.member.bytes());
-  expires_ = std::min(expires_, record.member.expires);
-  records_.push_back(
-      {std::move(record.member), record.shard, record.number, offset});
+void Pack::CountWaits(absl::Time now, TimeSummary& waits) const {
+  // Most records have the time of the one before them.
+  for (size_t first = 0, end = 0; first < count(); first = end) {
+    const absl::Time put_at = members_[first].put_at;
+    while (end < count() && members_[end].put_at == put_at) ++end;
+    waits.count += end - first;
+    waits.total += (now - put_at) * static_cast<int64_t>(end - first);
+    waits.max = std::max(waits.max, now - put_at);
+  }
 }
 
 void Pack::Clear() {
-  records_.clear();
-  bytes_.clear();
+  encoded_.clear();
+  members_.clear();
+  numbers_.clear();
   expires_ = absl::InfiniteFuture();
+  has_headers_ = false;
 }
 
 std::vector<Container> Pack::ToContainers() && {
   std::vector<Container> containers;
-  containers.reserve(records_.size());
-  for (Record& record : records_) {
-    const BatchedRecord batched = Batched(record);
-    UserPut put{{std::string(batched.partition_key), std::string(batched.data)},
-                std::move(record.member)};
-    containers.emplace_back(std::move(put), record.shard).number =
-        record.number;
+  containers.reserve(members_.size());
+  absl::string_view rest = encoded_;
+  PlainRecord record;
+  for (size_t i = 0; TakePlainRecord(&rest, &record); ++i) {
+    UserPut put{{std::string(record.partition_key), std::string(record.data)},
+                std::move(members_[i])};
+    for (HeaderView header; TakeHeader(&record.headers, &header);) {
+      put.record.headers.push_back(
+          {std::string(header.name), std::string(header.value)});
+    }
+    containers.emplace_back(std::move(put), shard_).number =
+        numbers_.empty() ? 0 : numbers_[i];
   }
   return containers;
 }

@@ -1,8 +1,8 @@
-// Pack is small records that were put one after the other, on their first way
-// to the stream. They wait, are sent and are answered together, with their
-// bytes in one piece: a Container each costs allocations and moves for
-// every record. When anything else is to become of one of them, a retry or
-// the end of its time, all are made containers.
+// Pack is records of one shard, encoded as they are sent, on their first way to
+// the stream. They wait, are sent and are answered together, as one batch: a
+// Container each costs allocations and moves for every record. When anything
+// else is to become of one of them, a retry or the end of its time, all are
+// made containers.
 //
 // Owned by a lane.
 #ifndef TRIREME_CLIENT_INTERNAL_PRODUCER_PACK_H_
@@ -13,80 +13,68 @@
 #include <cstdint>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
 #include "client/internal/producer/container.h"
 #include "client/internal/producer/outcomes.h"
 #include "client/internal/rpc/shard_map.h"
-#include "client/producer_options.h"
+#include "proto/common/records/plain_record.h"
 
 namespace trireme::client {
 
+// Readers get a batch as it is stored only if it fits one event of 1 MiB. A
+// larger record is a batch of its own.
+inline constexpr uint64_t kBatchBytesMax = 512 << 10;
+
+inline uint64_t EncodedBytes(uint64_t record_bytes) {
+  return sizeof(RecordPrefix) + record_bytes;
+}
+
 class Pack {
  public:
-  static constexpr int kRecordsMax = 250;
-  static constexpr uint64_t kEntryBytesMax = 64 << 10;
-  // A larger one is not worth the copy.
-  static constexpr uint64_t kRecordBytesMax = 8 << 10;
-
-  struct Record {
-    Member member;
-    const ShardMap::Shard* shard;  // As a Container's.
-    uint64_t number;
-    size_t offset;  // Of its key, and its data behind that.
-  };
-  struct Size {
-    size_t records = 0;
-    size_t bytes = 0;
-  };
-
-  // Whether the record may be in one. `shard`: null when it is not known.
-  static bool Takes(const ProducerRecord& record,
-                    const ShardMap::Shard* shard) {
-    return shard != nullptr && record.explicit_hash_key.empty() &&
-           record.bytes() <= kRecordBytesMax;
+  // Of an empty one. The shard must outlive its records.
+  void set_shard(const ShardMap::Shard* shard) { shard_ = shard; }
+  // `number` is 0 for all of its records, or for none.
+  void Add(const PlainRecord& record, Member&& member, uint64_t number) {
+    AppendPlainRecord(record, &encoded_);
+    has_headers_ |= !record.headers.empty();
+    expires_ = std::min(expires_, member.expires);
+    members_.push_back(std::move(member));
+    if (number != 0) numbers_.push_back(number);
   }
-
-  explicit Pack(Size expected);
-
-  // A request takes a pack whole, so its limits hold here too.
-  bool HasRoomFor(uint64_t record_bytes, const ProducerOptions& options) const {
-    return std::ssize(records_) <
-               std::min(kRecordsMax, options.request_records_max) &&
-           EntryBytes() + kEntryFieldBytes + record_bytes <=
-               std::min(kEntryBytesMax, options.request_bytes_max);
-  }
-  // Takes the member, and copies the record.
-  void Add(UserPut& put, const ShardMap::Shard& shard, uint64_t number);
-  // The same for a record of another pack.
-  void Add(const Pack& from, Record& record);
+  void NumberFrom(uint64_t first);
+  // Adds how long each record has waited until `now`.
+  void CountWaits(absl::Time now, TimeSummary& waits) const;
   // Keeps its memory.
   void Clear();
 
-  Size size() const { return {records_.size(), bytes_.size()}; }
-  // As those of its containers together.
-  uint64_t EntryBytes() const {
-    return records_.size() * kEntryFieldBytes + bytes_.size();
-  }
+  const ShardMap::Shard* shard() const { return shard_; }
+  size_t count() const { return members_.size(); }
+  const std::string& encoded() const { return encoded_; }
+  std::span<Member> members() { return members_; }
+  std::span<const Member> members() const { return members_; }
+  std::span<const uint64_t> numbers() const { return numbers_; }
+  bool has_headers() const { return has_headers_; }
   // When the first of them does.
   absl::Time expires() const { return expires_; }
-  std::span<Record> records() { return records_; }
-  std::span<const Record> records() const { return records_; }
-  BatchedRecord Batched(const Record& record) const {
-    const char* const key = bytes_.data() + record.offset;
-    return {record.shard,
-            {key, record.member.key_bytes},
-            {key + record.member.key_bytes, record.member.data_bytes},
-            record.number};
+  size_t used_bytes() const {
+    return encoded_.size() + members_.size() * sizeof(Member);
+  }
+  size_t allocated_bytes() const {
+    return encoded_.capacity() + members_.capacity() * sizeof(Member);
   }
 
   std::vector<Container> ToContainers() &&;
 
  private:
-  std::vector<Record> records_;
-  std::string bytes_;
+  const ShardMap::Shard* shard_ = nullptr;
+  std::string encoded_;
+  std::vector<Member> members_;
+  std::vector<uint64_t> numbers_;
   absl::Time expires_ = absl::InfiniteFuture();
+  bool has_headers_ = false;
 };
 
 }  // namespace trireme::client

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ctime>
 #include <string>
 #include <utility>
 
@@ -14,7 +15,6 @@
 #include "client/error.h"
 #include "client/hash_key.h"
 #include "client/internal/format/aggregation.h"
-#include "client/internal/format/compression.h"
 #include "client/internal/producer/container.h"
 #include "client/internal/producer/producer_core.h"
 #include "client/internal/rpc/client_routing.h"
@@ -29,6 +29,10 @@ constexpr size_t kKeyCharactersMax = 256;
 constexpr uint64_t kAggregateBytesMin = 64;
 constexpr int kLanesMax = 1'000;
 constexpr int kRequestsInFlightMax = 10'000;
+constexpr int kCompressionLevelMax = 19;
+// A backlog of so many small records for each shard makes batches that are
+// worth compressing. A longer one would only add latency.
+constexpr uint64_t kBacklogRecordsPerShard = 128;
 constexpr absl::Duration kWatchInterval = absl::Seconds(1);
 // How long Put waits for a moment at which no record is under way, unless
 // shards have changed, and how much later again.
@@ -44,8 +48,11 @@ absl::Status CheckRecord(const ProducerRecord& record, bool key_is_optional) {
     return MakeError(absl::StatusCode::kInvalidArgument, "ValidationException",
                      "PutRecords", "the partition key is not valid UTF-8");
   }
-  const size_t characters = Utf8Characters(record.partition_key);
   const size_t characters_min = key_is_optional ? 0 : 1;
+  // A character has at least one byte, so a short key need not be counted.
+  const size_t characters = record.partition_key.size() <= kKeyCharactersMax
+                                ? record.partition_key.size()
+                                : Utf8Characters(record.partition_key);
   if (characters < characters_min || characters > kKeyCharactersMax) {
     return MakeError(absl::StatusCode::kInvalidArgument, "ValidationException",
                      "PutRecords",
@@ -64,11 +71,12 @@ absl::Status CheckRecord(const ProducerRecord& record, bool key_is_optional) {
   }
   const uint64_t bytes = record.bytes();
   if (bytes > kRecordBytesMax) {
-    return MakeError(
-        absl::StatusCode::kInvalidArgument, "ValidationException", "PutRecords",
-        absl::StrCat("the record is ", bytes,
-                     " bytes including its partition key; the limit is ",
-                     kRecordBytesMax));
+    return MakeError(absl::StatusCode::kInvalidArgument, "ValidationException",
+                     "PutRecords",
+                     absl::StrCat("the record is ", bytes,
+                                  " bytes including its partition key",
+                                  record.headers.empty() ? "" : " and headers",
+                                  "; the limit is ", kRecordBytesMax));
   }
   return absl::OkStatus();
 }
@@ -170,12 +178,9 @@ absl::Status CheckOptions(const ProducerOptions& options) {
   }
   if (!options.compression.has_value()) return absl::OkStatus();
   const int level = options.compression->level;
-  if (Compressor::kLevelMin <= level && level <= Compressor::kLevelMax) {
-    return absl::OkStatus();
-  }
+  if (1 <= level && level <= kCompressionLevelMax) return absl::OkStatus();
   return BadOption(absl::StrCat("the compression level is ", level,
-                                "; it must be ", Compressor::kLevelMin, " to ",
-                                Compressor::kLevelMax));
+                                "; it must be 1 to ", kCompressionLevelMax));
 }
 
 absl::Status Full() {
@@ -185,20 +190,11 @@ absl::Status Full() {
                    "call WaitForRoom, or use Put, which blocks");
 }
 
-UserPut MakePut(ProducerRecord& moved, PutCallback& done, ByteBudget::Half half,
-                absl::Time now, absl::Duration delivery_timeout) {
-  UserPut put{std::move(moved), {std::move(done), now}};
-  const ProducerRecord& record = put.record;
-  Member& member = put.member;
-  member.expires =
-      member.put_at + record.time_to_live.value_or(delivery_timeout);
-  member.has_time_to_live = record.time_to_live.has_value();
-  member.tag = record.tag;
-  member.key_bytes = record.partition_key.size();
-  member.data_bytes = record.data.size();
-  member.half = half;
-  member.thread = PuttingThread();
-  return put;
+// Several times faster than absl::Now, and up to 10 ms behind it.
+absl::Time CoarseNow() {
+  timespec now = {};
+  clock_gettime(CLOCK_REALTIME_COARSE, &now);
+  return absl::TimeFromTimespec(now);
 }
 
 }  // namespace
@@ -206,7 +202,9 @@ UserPut MakePut(ProducerRecord& moved, PutCallback& done, ByteBudget::Half half,
 Producer::Core::Core(Client& client, ProducerOptions options)
     : options_status_(CheckOptions(options)),
       client_(client),
-      shared_(Completed(options), options.identity.has_value()) {
+      shared_(Completed(options), options.identity.has_value(), [this] {
+        for (ProducerLane* const lane : AllLanes()) lane->Wake();
+      }) {
   watch_ = std::thread([this] { Watch(); });
   on_cancel_.emplace(client.cancellation(), [this] { Abort(); });
   on_exit_.emplace([this] { DeliverAtExit(); });
@@ -250,19 +248,28 @@ void Producer::Core::LeaveSilentNodes() {
   }
 }
 
-absl::Status Producer::Core::Check(const ProducerRecord& record) const {
+absl::Status Producer::Core::Check(const ProducerRecord& record,
+                                   std::string& headers) const {
   CLIENT_RETURN_IF_ERROR(options_status_);
   CLIENT_RETURN_IF_ERROR(CheckProcess());
   if (is_exiting_) return Closed();
+  if (!record.headers.empty()) {
+    const absl::Status fits = EncodeCheckedHeaders(record.headers, headers);
+    if (!fits.ok()) {
+      return MakeError(fits.code(), "ValidationException", "PutRecords",
+                       fits.message());
+    }
+  }
   return CheckRecord(record, shared_.options.keys_optional);
 }
 
 absl::Status Producer::Core::Put(ProducerRecord&& record, PutCallback&& done) {
-  CLIENT_RETURN_IF_ERROR(Check(record));
-  absl::Time now = absl::Now();
+  std::string headers;
+  CLIENT_RETURN_IF_ERROR(Check(record, headers));
+  absl::Time now = CoarseNow();
   if (LearningIsDue(now)) {
     AwaitQuiet(absl::InfiniteFuture());
-    now = absl::Now();
+    now = CoarseNow();
   }
   const uint64_t bytes = record.bytes();
   auto half = shared_.budget.TryAcquire(bytes);
@@ -270,24 +277,26 @@ absl::Status Producer::Core::Put(ProducerRecord&& record, PutCallback&& done) {
     const Waiting waiting(shared_);
     SealAwaited();
     half = shared_.budget.Acquire(bytes);
-    now = absl::Now();
+    now = CoarseNow();
   }
   if (!half.has_value()) return Closed();
-  return Enqueue(record, done, *half, now, Wait::kYes);
+  return Enqueue({record, done, headers, now, *half}, Wait::kYes);
 }
 
 absl::Status Producer::Core::TryPut(ProducerRecord&& record,
                                     PutCallback&& done) {
-  CLIENT_RETURN_IF_ERROR(Check(record));
-  const absl::Time now = absl::Now();
-  if (LearningIsDue(now) && !LearnShards(absl::InfiniteFuture()) &&
-      now < QuietUntil(now)) {
-    SealAll();
-    return Full();
+  std::string headers;
+  CLIENT_RETURN_IF_ERROR(Check(record, headers));
+  if (LearningIsDue(CoarseNow()) && !LearnShards(absl::InfiniteFuture())) {
+    const absl::Time now = absl::Now();
+    if (now < QuietUntil(now)) {
+      SealAll();
+      return Full();
+    }
   }
   const auto half = shared_.budget.TryAcquire(record.bytes());
   if (!half.has_value()) return shared_.budget.closed() ? Closed() : Full();
-  return Enqueue(record, done, *half, absl::Now(), Wait::kNo);
+  return Enqueue({record, done, headers, CoarseNow(), *half}, Wait::kNo);
 }
 
 absl::Status Producer::Core::WaitForRoom(absl::Time deadline) {
@@ -297,7 +306,7 @@ absl::Status Producer::Core::WaitForRoom(absl::Time deadline) {
   const Waiting waiting(shared_);
   SealAwaited();
   if (shared_.budget.AwaitRoom(deadline) &&
-      shared_.numbers.AwaitRoom(deadline)) {
+      (!shared_.numbers_at_put() || shared_.numbers.AwaitRoom(deadline))) {
     return shared_.budget.closed() ? Closed() : absl::OkStatus();
   }
   return MakeError(absl::StatusCode::kDeadlineExceeded, kProducerFull,
@@ -305,50 +314,27 @@ absl::Status Producer::Core::WaitForRoom(absl::Time deadline) {
                    "the producer's buffer is still full at the deadline");
 }
 
-absl::Status Producer::Core::Enqueue(ProducerRecord& record, PutCallback& done,
-                                     ByteBudget::Half half, absl::Time now,
-                                     Wait wait) {
-  const auto [shard, lane] = RouteOf(record);
+absl::Status Producer::Core::Enqueue(NewRecord added, Wait wait) {
+  added.shard = ShardOf(added.record);
+  if (shared_.numbers_at_put()) {
+    added.number =
+        wait == Wait::kYes ? shared_.numbers.Take() : shared_.numbers.TryTake();
+    if (added.number == 0) {
+      ByteBudget::Counts one = {};
+      one[added.half] = 1;
+      shared_.budget.Release(added.record.bytes(), one);
+      return shared_.budget.closed() ? Closed() : Full();
+    }
+  }
   // Before an outcome can be counted.
   ++shared_.records_received;
-  UserPut put =
-      MakePut(record, done, half, now, shared_.options.delivery_timeout);
-  const bool is_aggregated =
-      shared_.options.aggregation.has_value() && shard != nullptr;
-  uint64_t number = 0;
-  // A user record that joins others shares their number.
-  bool needs_number = shared_.is_numbered() && !is_aggregated;
-  do {
-    if (needs_number) {
-      number = TakeNumber(wait);
-      if (number == 0) {
-        record = std::move(put.record);
-        done = std::move(put.member.done);
-        --shared_.records_received;
-        ByteBudget::Counts one = {};
-        one[half] = 1;
-        shared_.budget.Release(record.bytes(), one);
-        return shared_.budget.closed() ? Closed() : Full();
-      }
-    }
-    needs_number = !lane->Add(put, shard, number);
-  } while (needs_number);
-  // Others have made an aggregate that it joined meanwhile.
-  if (number != 0) shared_.numbers.Settle(number);
+  LaneOf(added).Add(added);
   return absl::OkStatus();
 }
 
 void Producer::Core::SealAwaited() {
   if (!shared_.options.aggregation.has_value()) return;
-  for (ProducerLane* const lane : AllLanes()) lane->SealIfAwaited();
-}
-
-uint64_t Producer::Core::TakeNumber(Wait wait) {
-  const uint64_t number = shared_.numbers.TryTake();
-  if (number != 0 || wait == Wait::kNo) return number;
-  const Waiting waiting(shared_);
-  SealAwaited();
-  return shared_.numbers.Take();
+  for (ProducerLane* const lane : AllLanes()) lane->Wake();
 }
 
 bool Producer::Core::LearningIsDue(absl::Time now) {
@@ -408,8 +394,11 @@ bool Producer::Core::LearnShards(absl::Time deadline) {
     }
     // Records under way hold their keys to the lanes they are on. One that
     // comes in from here on waits for what is learned.
-    if (shared_.budget.count() > 0) return false;
     learning_ = true;
+    if (shared_.budget.count() > 0) {
+      learning_ = false;
+      return false;
+    }
   }
   // What lanes find from here on, they find with these shards.
   const bool changed = shared_.shards_changed.exchange(false);
@@ -421,13 +410,24 @@ bool Producer::Core::LearnShards(absl::Time deadline) {
   std::shared_ptr<const ShardMap> shards =
       ClientRouting::topology(client_).ShardsOf(stream, now, deadline);
   absl::MutexLock lock(&mu_);
-  learning_ = false;
   if (changed) change_seen_ = false;
+  keys_.reset();
   shards_ = std::move(shards);
+  if (shards_ != nullptr) keys_.emplace(*shards_);
   due_at_ns_ = 0;
   ChooseHomes();
+  LimitBacklog();
   ++times_learned_;
+  learning_ = false;
   return true;
+}
+
+void Producer::Core::LimitBacklog() {
+  if (!shared_.is_numbered() || shared_.options.aggregation.has_value()) return;
+  const uint64_t shards = shards_ == nullptr ? 0 : shards_->open_shards();
+  shared_.budget.set_count_max(std::min<uint64_t>(
+      shared_.options.unanswered_records_max,
+      std::max(NumberWindow::kSize, kBacklogRecordsPerShard * shards)));
 }
 
 void Producer::Core::ChooseHomes() {
@@ -442,13 +442,13 @@ void Producer::Core::ChooseHomes() {
   for (const uint32_t group : groups) {
     const Endpoint* const leader =
         &ClientRouting::endpoints(client_).LeaderOf(group);
-    homes_[group] =
-        is_busy ? by_leader.try_emplace(leader, group).first->second : common;
+    homes_[group] = &LanesOf(
+        is_busy ? by_leader.try_emplace(leader, group).first->second : common);
   }
 }
 
 bool Producer::Core::IsBusy() {
-  absl::flat_hash_set<uint32_t> homes;
+  absl::flat_hash_set<const Lanes*> homes;
   for (const auto& [group, home] : homes_) homes.insert(home);
   const size_t lanes = std::max<size_t>(homes.size(), 1) * LaneCount();
   const Sent now = {absl::Now(), shared_.counters.Sum().request_time.total};
@@ -457,35 +457,40 @@ bool Producer::Core::IsBusy() {
          kBusyRequests * static_cast<int64_t>(lanes) * (now.at - before.at);
 }
 
-Producer::Core::Route Producer::Core::RouteOf(const ProducerRecord& record) {
-  const std::optional<HashKey> key =
-      HashKeyOf(record.partition_key, record.explicit_hash_key);
-  const ShardMap::Shard* shard = nullptr;
-  const auto among = [&](const Lanes& lanes) -> Route {
-    if (lanes.size() == 1) return {shard, lanes.front().get()};
-    // Aggregates are of a shard.
-    const bool by_shard =
-        shared_.options.aggregation.has_value() && shard != nullptr;
-    const size_t hash = by_shard ? absl::HashOf(shard->range.first)
-                                 : absl::HashOf(record.partition_key);
-    return {shard, lanes[hash % lanes.size()].get()};
-  };
-  Group home;
-  {
-    absl::ReaderMutexLock lock(&mu_);
-    if (learning_)
-      mu_.Await(absl::Condition(this, &Producer::Core::NotLearning));
-    if (shards_ != nullptr && key.has_value()) shard = shards_->ShardOf(*key);
-    if (shard != nullptr) home = homes_.at(shard->group);
-    const auto known = lanes_.find(home);
-    if (known != lanes_.end()) return among(known->second);
-  }
-  absl::MutexLock lock(&mu_);
+const Producer::Core::Lanes& Producer::Core::LanesOf(Group home) {
   Lanes& lanes = lanes_[home];
   while (lanes.size() < LaneCount()) {
     lanes.push_back(std::make_unique<ProducerLane>(client_, shared_, home));
   }
-  return among(lanes);
+  return lanes;
+}
+
+const ShardMap::Shard* Producer::Core::ShardOf(const ProducerRecord& record) {
+  if (learning_) {
+    const absl::MutexLock lock(
+        &mu_, absl::Condition(this, &Producer::Core::NotLearning));
+  }
+  if (shards_ == nullptr) return nullptr;
+  return record.explicit_hash_key.empty()
+             ? keys_->ShardOf(record.partition_key)
+             : shards_->ShardOf(record.partition_key, record.explicit_hash_key);
+}
+
+ProducerLane& Producer::Core::LaneOf(const NewRecord& added) {
+  const Lanes* lanes = nullptr;
+  if (added.shard != nullptr) {
+    lanes = homes_.at(added.shard->group);
+  } else {
+    const absl::MutexLock lock(&mu_);
+    lanes = &LanesOf(std::nullopt);
+  }
+  if (lanes->size() == 1) return *lanes->front();
+  // Aggregates are of a shard.
+  const bool by_shard =
+      shared_.options.aggregation.has_value() && added.shard != nullptr;
+  const size_t hash = by_shard ? absl::HashOf(added.shard->range.first)
+                               : absl::HashOf(added.record.partition_key);
+  return *(*lanes)[hash % lanes->size()];
 }
 
 void Producer::Core::SealAll() {

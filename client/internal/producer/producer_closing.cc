@@ -98,7 +98,7 @@ void Producer::Core::Release() {
   request.set_epoch(shared_.options.identity->epoch);
   // The given endpoint may have failed while the lanes used the leaders.
   const std::shared_ptr<const Endpoint> endpoint =
-      AllLanes().front()->Destination().ForUploads();
+      AllLanes().back()->Destination().ForUploads();
   grpc::ClientContext context;
   endpoint->Identify(&context);
   context.set_deadline(absl::ToChronoTime(absl::Now() + kReleaseTimeout));

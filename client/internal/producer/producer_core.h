@@ -3,6 +3,7 @@
 #define TRIREME_CLIENT_INTERNAL_PRODUCER_PRODUCER_CORE_H_
 
 #include <atomic>
+#include <map>
 #include <memory>
 #include <optional>
 #include <thread>
@@ -11,6 +12,7 @@
 #include "absl/base/call_once.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/synchronization/mutex.h"
+#include "client/internal/producer/key_cache.h"
 #include "client/internal/producer/process_exit.h"
 #include "client/internal/producer/producer_lane.h"
 #include "client/internal/rpc/shard_map.h"
@@ -48,10 +50,6 @@ class Producer::Core {
     absl::Duration request_time;  // Of all requests.
   };
   enum class Wait { kYes, kNo };
-  struct Route {
-    const ShardMap::Shard* shard;  // Null: not known.
-    ProducerLane* lane;
-  };
 
   void Watch();
   void LeaveSilentNodes();
@@ -59,11 +57,10 @@ class Producer::Core {
   void AwaitOutcomes();
   void DeliverAtExit();
   void Release();
-  absl::Status Check(const ProducerRecord& record) const;
+  // Encodes its headers, too.
+  absl::Status Check(const ProducerRecord& record, std::string& headers) const;
   // Its bytes are acquired.
-  absl::Status Enqueue(ProducerRecord& record, PutCallback& done,
-                       ByteBudget::Half half, absl::Time now, Wait wait);
-  uint64_t TakeNumber(Wait wait);
+  absl::Status Enqueue(NewRecord added, Wait wait);
   // Shards can be learned when no record is under way, before one comes in:
   // when they are to be, all callers of Put wait for that.
   bool LearningIsDue(absl::Time now);
@@ -75,10 +72,14 @@ class Producer::Core {
   void AwaitQuiet(absl::Time deadline);
   // Shares the groups of `shards_` out among lanes.
   void ChooseHomes() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void LimitBacklog() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Several requests a lane have been under way at a time since the last call.
   bool IsBusy() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Holds while the record's bytes are acquired: no shards are learned then.
-  Route RouteOf(const ProducerRecord& record);
+  const Lanes& LanesOf(Group home) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // These two hold while the record's bytes are acquired: no shards are learned
+  // then. Null: the shard is not known.
+  const ShardMap::Shard* ShardOf(const ProducerRecord& record);
+  ProducerLane& LaneOf(const NewRecord& added);
   std::vector<ProducerLane*> AllLanes();
   void SealAll();
   // What idle lanes hold, when somebody waits.
@@ -86,9 +87,7 @@ class Producer::Core {
   size_t LaneCount() const {  // Of a home.
     return static_cast<size_t>(shared_.options.lanes);
   }
-  bool NotLearning() const ABSL_SHARED_LOCKS_REQUIRED(mu_) {
-    return !learning_;
-  }
+  bool NotLearning() const { return !learning_; }
 
   // Set at construction.
   const absl::Status options_status_;  // What is wrong with them.
@@ -102,13 +101,18 @@ class Producer::Core {
   std::atomic<int64_t> due_at_ns_ = 0;
   std::atomic<uint64_t> due_as_of_ = 0;
 
+  // Changed under mu_. A learner sets it and then finds the budget empty, and
+  // Put acquires from the budget and then finds it unset. So Put needs no lock
+  // for the next three, which change only under mu_ and while it is set.
+  std::atomic<bool> learning_ = false;
+  std::shared_ptr<const ShardMap> shards_;
+  std::optional<KeyCache> keys_;                       // Of those.
+  absl::flat_hash_map<uint32_t, const Lanes*> homes_;  // By group.
+
   mutable absl::Mutex mu_;
   // By the group to whose leader they go, the home of all that take them.
-  absl::flat_hash_map<Group, Lanes> lanes_ ABSL_GUARDED_BY(mu_);
-  absl::flat_hash_map<uint32_t, uint32_t> homes_ ABSL_GUARDED_BY(mu_);
+  std::map<Group, Lanes> lanes_ ABSL_GUARDED_BY(mu_);
   Sent sent_ ABSL_GUARDED_BY(mu_) = {absl::InfinitePast(), {}};
-  std::shared_ptr<const ShardMap> shards_ ABSL_GUARDED_BY(mu_);
-  bool learning_ ABSL_GUARDED_BY(mu_) = false;
   // What the lanes say in shared_.shards_changed was taken note of.
   bool change_seen_ ABSL_GUARDED_BY(mu_) = false;
   // When callers of Put may wait again, and until when they do now.

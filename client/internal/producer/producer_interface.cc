@@ -78,9 +78,9 @@ PutFuture Producer::Put(ProducerRecord record) {
       core_->CheckProcess().ok() ? core_->failures() : core_->NewLedger();
   auto promise = std::make_shared<PutPromise>(ledger);
   PutFuture future(promise);
-  const absl::Status status =
-      Put(std::move(record), [promise](absl::StatusOr<PutOutcome> outcome) {
-        promise->Set(std::move(outcome));
+  const absl::Status status = Put(
+      std::move(record), [promise](const absl::StatusOr<PutOutcome>& outcome) {
+        promise->Set(outcome);
       });
   if (!status.ok()) {
     ledger->Add(ThisThread(), status);

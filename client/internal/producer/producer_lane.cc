@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/hash/hash.h"
 #include "absl/time/clock.h"
 #include "client/error.h"
 #include "client/internal/producer/process_exit.h"
 #include "client/internal/rpc/client_routing.h"
+#include "client/internal/rpc/encoded_puts.h"
 
 namespace trireme::client {
 namespace {
@@ -20,8 +20,8 @@ constexpr absl::Duration kSlowAnswer = absl::Milliseconds(500);
 // Records that take so much are worth a request of their own.
 constexpr uint64_t kGatheredBytes = 64 << 10;
 
-// The nodes' limit on a request that has batches (records.proto).
-constexpr size_t kRecordsOfBatchesMax = 5'000;
+// A request that is worth compressing waits so long to learn whether it may be.
+constexpr absl::Duration kMetadataWait = absl::Seconds(1);
 
 absl::Status Cancelled() {
   return MakeError(
@@ -35,7 +35,7 @@ ProducerLane::ProducerLane(Client& client, ProducerShared& shared,
                            std::optional<uint32_t> home)
     : client_(client), shared_(shared), options_(shared.options), home_(home) {
   if (options_.compression.has_value()) {
-    compressor_.emplace(options_.compression->level);
+    compressor_.emplace(kCompressedBatchBytesMin, options_.compression->level);
   }
   thread_ = std::thread([this] { Run(); });
 }
@@ -45,16 +45,14 @@ ProducerLane::~ProducerLane() {
   if (thread_.joinable()) thread_.join();
 }
 
-bool ProducerLane::Add(UserPut& put, const ShardMap::Shard* shard,
-                       uint64_t& number) {
-  const uint32_t group = shard == nullptr ? 0 : shard->group;
+void ProducerLane::Add(const NewRecord& added) {
+  const uint32_t group = added.shard == nullptr ? 0 : added.shard->group;
+  const uint64_t bytes = kEntryFieldBytes + added.record.bytes();
   {
     absl::MutexLock lock(&mu_);
-    const absl::Time expires = put.member.expires;
-    const uint64_t bytes = kEntryFieldBytes + put.record.bytes();
     if (!aborted_) {
       Strand& strand = strands_.try_emplace(group, shared_).first->second;
-      if (!strand.Add(put, shard, number)) return false;
+      const absl::Time expires = strand.Add(added);
       expire_at_ = std::min(expire_at_, expires);
       SealHeldUp();
       --slack_.records;
@@ -62,13 +60,15 @@ bool ProducerLane::Add(UserPut& put, const ShardMap::Shard* shard,
       if (slack_.records <= 0 || slack_.bytes <= 0 || expires < wakes_at_) {
         Stir();
       }
-      return true;
+      return;
     }
   }
   Outcomes outcomes;
-  Container::Fail(Container(std::move(put)), Cancelled(), outcomes);
+  Member member = added.ToMember(added.coarse_now, options_.delivery_timeout);
+  outcomes.Add(member, Cancelled());
+  outcomes.Release(member);
+  outcomes.Settle(added.number);
   Tell(outcomes);
-  return true;
 }
 
 void ProducerLane::Seal() {
@@ -77,7 +77,7 @@ void ProducerLane::Seal() {
   Stir();
 }
 
-void ProducerLane::SealIfAwaited() {
+void ProducerLane::Wake() {
   absl::MutexLock lock(&mu_);
   SealHeldUp();
   Stir();
@@ -144,7 +144,7 @@ const Endpoint* ProducerLane::Watch(absl::Time now) {
     absl::MutexLock lock(&mu_);
     // A request waits on the link for those before it.
     const absl::Time waits_since = std::max(
-        sent_.empty() ? half_closed_at_ : sent_.front().sent_at, answered_at_);
+        sent_.empty() ? waits_since_ : sent_.front().sent_at, answered_at_);
     const absl::Duration limit =
         options_.answer_timeout + upload_time_.Of(OldestBytes());
     if (context_ != nullptr && now - waits_since > limit) {
@@ -239,22 +239,24 @@ void ProducerLane::RunCall(const Endpoint& endpoint,
     connection_ = &connection;
     broken_ = false;
     enforces_order_ = false;
-    half_closed_at_ = absl::InfiniteFuture();
+    waits_since_ = absl::InfiniteFuture();
     gathering_ = Gathering();
   }
   call->Start(connection);
   std::thread reader([&] { ReadAnswers(endpoint, *call); });
-  SendUntilBroken(endpoint, *call);
+  const bool has_withheld = SendUntilBroken(endpoint, *call);
   {
     absl::MutexLock lock(&mu_);
-    half_closed_at_ = absl::Now();
+    waits_since_ = absl::Now();
   }
   call->WritesDone();
   reader.join();
-  const absl::Status status = FromGrpc(call->Finish(), kPutStreamCall);
+  absl::Status status = FromGrpc(call->Finish(), kPutStreamCall);
   {
     absl::MutexLock lock(&mu_);
     context_ = nullptr;
+    if (has_withheld && status.ok() && sent_.size() == 1)
+      status = FromGrpc(NodeTakesNoHeaders(), kPutStreamCall);
     if (std::exchange(is_answered_, false)) backoff_.Reset();
   }
   // Whoever puts again as soon as he is told goes by it.
@@ -277,12 +279,13 @@ bool ProducerLane::MaySendOrEnds() const {
 }
 
 bool ProducerLane::WaitsForAnswer() const {
-  return !sent_.empty() && gathering_.WaitsForAnswer(
-                               {.requests = sent_.size(),
-                                .records = sent_.back().count,
-                                .batches = sent_.back().records.batch_count(),
-                                .longest = absl::Now() - sent_.front().sent_at,
-                                .bytes = sent_.back().bytes});
+  return !sent_.empty() &&
+         gathering_.WaitsForAnswer(
+             {.requests = sent_.size(),
+              .records = sent_.back().count,
+              .batches = sent_.back().records.batches().size(),
+              .longest = absl::Now() - sent_.front().sent_at,
+              .bytes = sent_.back().bytes});
 }
 
 absl::Time ProducerLane::SendAt() const {
@@ -301,22 +304,35 @@ absl::Time ProducerLane::SendAt() const {
 ProducerLane::Slack ProducerLane::Lacking(const Backlog& backlog) const {
   // The more are under way, the less one more of them helps.
   const uint64_t times = (sent_.size() + 1) * (sent_.size() + 1);
-  const uint64_t records =
-      std::min(times * options_.request_records_max, RecordsMax());
+  const uint64_t records = std::min(times * options_.request_records_max,
+                                    shared_.request_records_max());
   const uint64_t bytes =
       std::min(times * kGatheredBytes, options_.request_bytes_max);
   return {static_cast<int64_t>(records - backlog.records),
           static_cast<int64_t>(bytes - backlog.bytes)};
 }
 
-void ProducerLane::SendUntilBroken(const Endpoint& endpoint, Call& call) {
-  while (AwaitTurn()) {
-    // The group's leader moved: what was sent here is answered here, and the
-    // rest goes there.
-    if (&Destination() != &endpoint) return;
-    const uint64_t bytes = TakeRequest(call.request());
-    if (bytes > 0 && !call.Write(bytes >= kLargeRequestBytes)) return;
+bool ProducerLane::SendUntilBroken(const Endpoint& endpoint, Call& call) {
+  // If the group's leader has moved, what was sent here is answered here, and
+  // the rest goes there.
+  while (AwaitTurn() && &Destination() == &endpoint) {
+    Sent sent = TakeRequest();
+    if (sent.count == 0) continue;
+    const BatchForm form = FormFor(sent, call);
+    sent.Fill(shared_, form, call.request());
+    sent.OnSending(shared_);
+    const bool withholds = sent.has_headers && !form.is_encoded;
+    const bool is_large = sent.wire_bytes >= kLargeRequestBytes;
+    {
+      absl::MutexLock lock(&mu_);
+      if (shared_.is_ordered()) sent.NamePredecessors(strands_, call.request());
+      // Known as sent before it is, so that an answer always finds it.
+      sent_.push_back(std::move(sent));
+      waits_since_ = absl::InfiniteFuture();
+    }
+    if (withholds || !call.Write(is_large)) return withholds;
   }
+  return false;
 }
 
 // Until there is something that may be sent; false when the call is to end.
@@ -340,187 +356,29 @@ bool ProducerLane::AwaitTurn() {
   }
 }
 
-uint64_t ProducerLane::TakeRequest(v1::PutRecordsRequest& request) {
-  Sent sent;
-  {
-    absl::MutexLock lock(&mu_);
-    if (broken_ || aborted_) return 0;
-    GatherRequest(sent);
-  }
-  if (sent.count == 0) return 0;
-  if (!sent.containers.empty()) sent.Unpack(/*attempts=*/0);
-  // Not under the lock: to compress takes a while.
-  FillRequest(sent, request);
-  CountSending(sent);
-  TellSending(sent);
+LaneRequest ProducerLane::TakeRequest() {
   absl::MutexLock lock(&mu_);
-  if (shared_.is_ordered()) NamePredecessors(sent, request);
-  // Known as sent before it is, so that an answer always finds it.
-  sent_.push_back(std::move(sent));
-  return sent_.back().bytes;
+  if (broken_ || aborted_) return {};
+  Sent sent = Sent::Gather(strands_, shared_);
+  if (sent.has_headers) waits_since_ = absl::Now();
+  return sent;
 }
 
-// Of all groups, each time from another one on: where much waits, requests are
-// of few groups, which is less work for the cluster. A strand keeps its turn
-// until its ordered packs are sent, so that the others gather large batches.
-void ProducerLane::GatherRequest(Sent& sent) {
-  auto first = strands_.find(first_group_);
-  if (first == strands_.end() || !first->second.has_ordered())
-    first = strands_.upper_bound(first_group_);
-  if (first == strands_.end()) first = strands_.begin();
-  for (auto at = first; at != strands_.end(); ++at) Gather(at->second, sent);
-  for (auto at = strands_.begin(); at != first; ++at) Gather(at->second, sent);
-  if (first != strands_.end()) first_group_ = first->first;
-}
-
-void ProducerLane::Gather(Strand& strand, Sent& sent) {
-  if (strand.WaitsForAnswer()) return;
-  strand.BeginRequest();
-  while (const Container* const next = strand.next_container()) {
-    if (!HasRoom(sent, *next)) return;
-    ++sent.count;
-    sent.bytes += next->EntryBytes();
-    if (!next->may_be_batched()) ++sent.single_records;
-    strand.MoveTo(sent.containers);
-    sent.strands.push_back(&strand);
-  }
-  if (const Pack* const next = strand.next_pack();
-      next == nullptr ||
-      !HasRoom(sent, next->size().records, next->EntryBytes()))
-    return;
-  strand.OrderBacklog({RecordsMax(), options_.request_bytes_max});
-  const bool is_ordered = strand.has_ordered();
-  while (const Pack* const next = strand.next_pack()) {
-    // Later records gather until it is this strand's turn again.
-    if (is_ordered && !strand.has_ordered()) return;
-    if (!HasRoom(sent, next->size().records, next->EntryBytes())) return;
-    sent.count += next->size().records;
-    sent.bytes += next->EntryBytes();
-    strand.MoveTo(sent.packs);
-    sent.pack_strands.push_back(&strand);
-  }
-}
-
-void ProducerLane::Sent::Unpack(int attempts) {
-  for (size_t i = 0; i < packs.size(); ++i) {
-    for (Container& container : std::move(packs[i]).ToContainers()) {
-      container.attempts = attempts;
-      containers.push_back(std::move(container));
-      strands.push_back(pack_strands[i]);
-    }
-  }
-  packs.clear();
-  pack_strands.clear();
+// Every node takes the older form, so a small request waits for no round trip.
+BatchForm ProducerLane::FormFor(const Sent& sent, Call& call) {
+  BatchCompressor* const compressor =
+      compressor_.has_value() ? &*compressor_ : nullptr;
+  absl::Duration wait;
+  if (compressor != nullptr && compressor->Takes(sent.bytes))
+    wait = kMetadataWait;
+  if (sent.has_headers) wait = absl::InfiniteDuration();
+  return {call.TakesEncoded(wait), compressor};
 }
 
 Backlog ProducerLane::Sendable() const {
   Backlog backlog;
   for (const auto& [group, strand] : strands_) strand.AddTo(backlog);
   return backlog;
-}
-
-// Who has not asked for less gets all that goes into a request.
-size_t ProducerLane::RecordsMax() const {
-  const auto asked = static_cast<size_t>(options_.request_records_max);
-  return asked == kRequestRecordsMax ? kRecordsOfBatchesMax : asked;
-}
-
-bool ProducerLane::HasRoom(const Sent& sent, size_t records,
-                           uint64_t bytes) const {
-  if (sent.count == 0) return true;
-  return (sent.containers.empty() || !sent.containers.back().alone) &&
-         sent.count + records <= RecordsMax() &&
-         sent.bytes + bytes <= options_.request_bytes_max;
-}
-
-bool ProducerLane::HasRoom(const Sent& sent, const Container& next) const {
-  if (sent.count == 0) return true;
-  return HasRoom(sent, 1, next.EntryBytes()) && !next.alone &&
-         (next.may_be_batched() ||
-          sent.single_records <
-              static_cast<size_t>(options_.request_records_max)) &&
-         (sent.containers.empty() ||
-          next.stream_id() == sent.containers.back().stream_id());
-}
-
-void ProducerLane::FillRequest(Sent& sent, v1::PutRecordsRequest& request) {
-  request.Clear();
-  request.set_stream_name(options_.stream_name);
-  if (shared_.is_numbered()) {
-    // Its numbers are taken, and not settled before it is answered.
-    v1::Producer& producer = *request.mutable_producer();
-    producer.set_producer_id(options_.identity->id);
-    producer.set_epoch(options_.identity->epoch);
-    producer.set_oldest_number(shared_.numbers.oldest());
-    // Nodes of release 0.4 reject a reused number only on request.
-    const bool rejects = options_.identity->reject_reused_numbers;
-    producer.set_reject_reused_numbers(rejects && shared_.is_named);
-    producer.set_keep_first_copy(!rejects);
-    producer.set_is_transient(!shared_.is_named);
-  }
-  Compressor* const compressor =
-      compressor_.has_value() ? &*compressor_ : nullptr;
-  if (sent.containers.empty()) {
-    return sent.records.Fill(sent.packs, compressor, request);
-  }
-  // Another one of its name may have other ranges: aggregates are not for it.
-  request.set_stream_id(sent.containers.front().stream_id());
-  sent.records.Fill(sent.containers, compressor, request);
-}
-
-void ProducerLane::NamePredecessors(const Sent& sent,
-                                    v1::PutRecordsRequest& request) {
-  const uint64_t oldest = request.producer().oldest_number();
-  int entry = 0;
-  for (const uint32_t position : sent.records.singles()) {
-    const Container& one = sent.containers[position];
-    request.mutable_records(entry++)->set_after_number(
-        sent.strands[position]->Follow(one.Chain(), one.number, one.number,
-                                       oldest));
-  }
-  for (const auto& [shard, index] : sent.records.batch_of()) {
-    v1::RecordBatch& batch = *request.mutable_batches(index);
-    batch.set_after_number(strands_.at(shard->group)
-                               .Follow(absl::HashOf(shard), batch.numbers(0),
-                                       *batch.numbers().rbegin(), oldest));
-  }
-}
-
-void ProducerLane::CountSending(Sent& sent) const {
-  ProducerMetrics counts;
-  counts.requests_sent = 1;
-  counts.container_records_sent = sent.count;
-  counts.container_bytes_sent = sent.records.bytes();
-  sent.sent_at = absl::Now();
-  for (Container& container : sent.containers) {
-    if (container.attempts++ > 0) {
-      ++counts.retries;
-      continue;
-    }
-    for (const Member& member : container.members()) {
-      counts.buffering_time.Add(sent.sent_at - member.put_at);
-    }
-  }
-  for (const Pack& pack : sent.packs) {
-    for (const Pack::Record& record : pack.records()) {
-      counts.buffering_time.Add(sent.sent_at - record.member.put_at);
-    }
-  }
-  shared_.counters.Add(counts);
-}
-
-void ProducerLane::TellSending(const Sent& sent) const {
-  if (!options_.on_send) return;
-  for (const Container& container : sent.containers) {
-    for (const Member& member : container.members()) {
-      options_.on_send(member.tag);
-    }
-  }
-  for (const Pack& pack : sent.packs) {
-    for (const Pack::Record& record : pack.records()) {
-      options_.on_send(record.member.tag);
-    }
-  }
 }
 
 void ProducerLane::WaitBeforeRetry(const absl::Status& status) {

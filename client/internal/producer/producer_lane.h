@@ -14,7 +14,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <map>
 #include <optional>
 #include <thread>
 #include <utility>
@@ -25,11 +24,10 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "client/client_class.h"
-#include "client/internal/format/compression.h"
 #include "client/internal/producer/container.h"
 #include "client/internal/producer/gathering.h"
+#include "client/internal/producer/lane_request.h"
 #include "client/internal/producer/outcomes.h"
-#include "client/internal/producer/pack.h"
 #include "client/internal/producer/producer_shared.h"
 #include "client/internal/producer/put_call.h"
 #include "client/internal/producer/request_records.h"
@@ -38,6 +36,7 @@
 #include "client/internal/rpc/client_routing.h"
 #include "client/internal/rpc/shard_map.h"
 #include "client/internal/rpc/upload_time.h"
+#include "proto/common/records/batch_compression.h"
 
 namespace trireme::client {
 
@@ -49,16 +48,13 @@ class ProducerLane {
   // Abort, then waits for the threads.
   ~ProducerLane();
 
-  // Takes a record of `shard` (null: not known), whose bytes are acquired from
-  // the budget; the lane releases them. False when it needs a number and there
-  // is none (0): then it is not taken. A number that is used is 0 afterwards,
-  // and the lane settles it.
-  bool Add(UserPut& put, const ShardMap::Shard* shard, uint64_t& number);
+  // The lane releases its bytes, and settles its number.
+  void Add(const NewRecord& added);
   // What is buffered waits no longer for others to go with.
   void Seal();
   // The same when somebody waits and the lane is idle: then who waits for room
-  // is not to wait for company too.
-  void SealIfAwaited();
+  // is not to wait for company too. It also has the lane look for work.
+  void Wake();
 
   // Deliver what is there, then end the call and the thread. Waits.
   void Close();
@@ -79,21 +75,7 @@ class ProducerLane {
   }
 
  private:
-  // A request. Once it is gathered it has containers or packs, not both.
-  struct Sent {
-    std::vector<Container> containers;
-    std::vector<Strand*> strands;  // Whose each of them is.
-    std::vector<Pack> packs;
-    std::vector<Strand*> pack_strands;
-    size_t count = 0;           // Of containers, and of records in packs.
-    uint64_t bytes = 0;         // Of their entries, about.
-    size_t single_records = 0;  // That can be in no batch.
-    RequestRecords records;
-    absl::Time sent_at;
-
-    // Makes its packs containers that were sent so often.
-    void Unpack(int attempts);
-  };
+  using Sent = LaneRequest;
   // So much more may be put before the lane's thread has anything else to do.
   struct Slack {
     int64_t records = 0;
@@ -106,27 +88,18 @@ class ProducerLane {
   void Run();
   bool WaitForWork();
   void RunCall(const Endpoint& endpoint, const Endpoint& connection);
-  // Sends at `endpoint` as long as that is where the lane's calls go.
-  void SendUntilBroken(const Endpoint& endpoint, Call& call);
+  // Sends at `endpoint` as long as that is where the lane's calls go. True if
+  // it has stopped at a request with headers, which the node does not take.
+  // That request is then the last of `sent_`, but was not written.
+  bool SendUntilBroken(const Endpoint& endpoint, Call& call);
   bool AwaitTurn();
   // Seals what is due meanwhile. False when records have expired.
   bool AwaitOrExpire(Condition holds) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Returns its size, or 0 if there is nothing to send any more.
-  uint64_t TakeRequest(v1::PutRecordsRequest& request);
-  void FillRequest(Sent& sent, v1::PutRecordsRequest& request);
-  void NamePredecessors(const Sent& sent, v1::PutRecordsRequest& request)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void CountSending(Sent& sent) const;
-  void TellSending(const Sent& sent) const;
-  void GatherRequest(Sent& sent) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void Gather(Strand& strand, Sent& sent) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // It is empty if there is nothing to send any more.
+  Sent TakeRequest();
+  BatchForm FormFor(const Sent& sent, Call& call);
   // Records that wait, and nothing has to come before them.
   Backlog Sendable() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  size_t RecordsMax() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  bool HasRoom(const Sent& sent, size_t records, uint64_t bytes) const
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  bool HasRoom(const Sent& sent, const Container& next) const
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // What it lacks to be worth a request whatever is under way.
   Slack Lacking(const Backlog& backlog) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -158,7 +131,6 @@ class ProducerLane {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void OnRefused(Sent sent, const absl::Status& status, Outcomes& outcomes)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  static void OnAnswered(const Sent& sent);
   void Repeat(Strand& strand, Container&& container)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Tell(Outcomes& outcomes);
@@ -171,7 +143,7 @@ class ProducerLane {
   }
   // Of the oldest request in flight, or 0.
   uint64_t OldestBytes() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    return sent_.empty() ? 0 : sent_.front().bytes;
+    return sent_.empty() ? 0 : sent_.front().wire_bytes;
   }
 
   // For other threads that have changed something: wakes the lane's thread if
@@ -188,9 +160,11 @@ class ProducerLane {
     return std::ssize(sent_) < options_.requests_in_flight_max &&
            !WaitsForAnswer() && (sent_.empty() || MayPipeline());
   }
+  // Without numbers, only retries could be sent, and those can wait.
   // A node of release 0.4 checks the order only once it has applied format
   // level 4, so the first request of an ordered call is sent alone.
   bool MayPipeline() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    if (shared_.numbers_at_send() && shared_.numbers.is_full()) return false;
     return !shared_.is_ordered() ||
            (enforces_order_ && !shared_.shards_changed);
   }
@@ -212,11 +186,10 @@ class ProducerLane {
 
   // Owned by the lane's thread.
   Backoff backoff_ = JitteredBackoff();
-  std::optional<Compressor> compressor_;
+  std::optional<BatchCompressor> compressor_;
 
   absl::Mutex mu_;
-  std::map<uint32_t, Strand> strands_ ABSL_GUARDED_BY(mu_);  // By group.
-  uint32_t first_group_ ABSL_GUARDED_BY(mu_) = 0;  // Of the last request.
+  Strands strands_ ABSL_GUARDED_BY(mu_);
   std::deque<Sent> sent_ ABSL_GUARDED_BY(mu_);     // In the order of sending.
   // Nothing that is not sent expires before it.
   absl::Time expire_at_ ABSL_GUARDED_BY(mu_) = absl::InfiniteFuture();
@@ -236,7 +209,8 @@ class ProducerLane {
   bool enforces_order_ ABSL_GUARDED_BY(mu_) = false;  // As its answers say.
   absl::Time answered_at_ ABSL_GUARDED_BY(mu_) = absl::InfinitePast();
   Gathering gathering_ ABSL_GUARDED_BY(mu_);
-  absl::Time half_closed_at_ ABSL_GUARDED_BY(mu_) = absl::InfiniteFuture();
+  // Since when the lane waits for its response headers, or for its end.
+  absl::Time waits_since_ ABSL_GUARDED_BY(mu_) = absl::InfiniteFuture();
   bool closing_ ABSL_GUARDED_BY(mu_) = false;
   bool aborted_ ABSL_GUARDED_BY(mu_) = false;
   grpc::ClientContext* context_ ABSL_GUARDED_BY(mu_) = nullptr;

@@ -9,6 +9,7 @@
 #include "client/internal/producer/process_exit.h"
 #include "client/internal/producer/producer_lane.h"
 #include "client/internal/rpc/client_routing.h"
+#include "client/internal/rpc/encoded_puts.h"
 
 namespace trireme::client {
 namespace {
@@ -96,7 +97,7 @@ void ProducerLane::OnBroken(const absl::Status& status) {
         }
         Repeat(*sent.strands[i], std::move(container));
       }
-      OnAnswered(sent);
+      sent.OnAnswered();
     }
     for (auto& [group, strand] : strands_) strand.Requeue();
     SealHeldUp();
@@ -111,9 +112,13 @@ void ProducerLane::OnRefused(Sent sent, const absl::Status& status,
   // One bad record fails its whole request: send them one by one to find it.
   const bool find_it =
       absl::IsInvalidArgument(status) && sent.containers.size() > 1;
+  const bool is_for_headers =
+      sent.has_headers && Reason(status) == kHeadersRejected;
   for (size_t i = 0; i < sent.containers.size(); ++i) {
     Container& container = sent.containers[i];
-    if (find_it) {
+    if (is_for_headers && !container.has_headers()) {
+      Repeat(*sent.strands[i], std::move(container));
+    } else if (find_it) {
       container.alone = true;
       Repeat(*sent.strands[i], std::move(container));
     } else if (absl::IsInvalidArgument(status) && MayBeTooLarge(container)) {
@@ -126,14 +131,7 @@ void ProducerLane::OnRefused(Sent sent, const absl::Status& status,
       Container::Fail(std::move(container), status, outcomes);
     }
   }
-  OnAnswered(sent);
-}
-
-void ProducerLane::OnAnswered(const Sent& sent) {
-  for (Strand* const strand : sent.strands) strand->OnAnswered();
-  for (size_t i = 0; i < sent.packs.size(); ++i) {
-    sent.pack_strands[i]->OnAnswered(sent.packs[i].size().records);
-  }
+  sent.OnAnswered();
 }
 
 void ProducerLane::OnUnknown(Strand& strand, Container& container,
@@ -159,6 +157,7 @@ void ProducerLane::Repeat(Strand& strand, Container&& container) {
 
 void ProducerLane::ReadAnswers(const Endpoint& endpoint, Call& call) {
   is_producer_thread = true;
+  call.ReadMetadata();
   v1::PutRecordsResponse answer;
   while (call.Read(&answer)) {
     if (OnAnswer(endpoint, answer)) continue;
@@ -189,7 +188,8 @@ bool ProducerLane::OnAnswer(const Endpoint& endpoint,
     const absl::Time now = absl::Now();
     const absl::Duration took = now - sent.sent_at;
     outcomes.AddRequestTime(took);
-    upload_time_.OnResponse(sent.bytes, std::min(took, now - answered_at_));
+    upload_time_.OnResponse(sent.wire_bytes,
+                            std::min(took, now - answered_at_));
     answered_at_ = now;
     enforces_order_ = answer.enforces_order();
     if (shared_.is_ordered() && sent.records.WereRerouted(answer))
@@ -206,7 +206,7 @@ bool ProducerLane::OnAnswer(const Endpoint& endpoint,
     if (sent.packs.empty()) sent.records.ForEach(answer, settle);
     for (Strand* const strand : sent.pack_strands) strand->OnProgress(now);
     if (!sent.packs.empty()) OnProgress();
-    OnAnswered(sent);
+    sent.OnAnswered();
     gathering_.OnAnswer(now, took, sent.count, Sendable().records);
     is_answered_ = true;
     SealHeldUp();
@@ -220,27 +220,28 @@ bool ProducerLane::OnAnswer(const Endpoint& endpoint,
 
 void ProducerLane::TellPacks(Sent& sent, const v1::PutRecordsResponse& answer,
                              Outcomes& outcomes) {
-  std::vector<PutCallback*> callbacks;
-  callbacks.reserve(sent.count);
-  for (Pack& pack : sent.packs) {
-    for (Pack::Record& record : pack.records()) {
-      outcomes.CountPut(record.member);
+  for (const Pack& pack : sent.packs) {
+    for (const Member& member : pack.members()) {
+      outcomes.CountPut(member);
       outcomes.AddContainer();
-      outcomes.Release(record.member);
-      outcomes.Settle(record.number);
-      callbacks.push_back(&record.member.done);
+      outcomes.Release(member);
     }
+    outcomes.Settle(pack.numbers());
   }
   outcomes.Report(shared_.counters);
-  sent.records.ForEach(
-      answer, [&](uint32_t at, const v1::PutRecordsResult& result) {
-        PutCallback& done = *callbacks[at];
-        if (done) done(PutOutcome{result.shard_id(), result.sequence_number()});
-      });
-  // What callbacks hold is let go of before Flush returns.
-  for (size_t i = 0; i < sent.packs.size(); ++i) {
-    sent.pack_strands[i]->spare_packs().GiveBack(std::move(sent.packs[i]));
+  absl::StatusOr<PutOutcome> outcome = PutOutcome();
+  int index = 0;
+  for (Pack& pack : sent.packs) {
+    const v1::RecordBatchResult& result = answer.batches(index++);
+    outcome->shard_id = result.shard_id();
+    outcome->sequence_number = result.first_sequence_number();
+    for (Member& member : pack.members()) {
+      if (member.done) member.done(outcome);
+      AdvanceSequenceNumber(1, &outcome->sequence_number);
+    }
   }
+  // What callbacks hold is let go of before Flush returns.
+  shared_.spare_packs.GiveBack(std::move(sent.packs));
 }
 
 void ProducerLane::SettleOne(Strand& strand, Container& container,

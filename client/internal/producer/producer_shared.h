@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <utility>
 
@@ -13,6 +14,7 @@
 #include "client/internal/producer/failure_ledger.h"
 #include "client/internal/producer/number_window.h"
 #include "client/internal/producer/producer_counters.h"
+#include "client/internal/producer/spare_packs.h"
 #include "client/producer_options.h"
 
 namespace trireme::client {
@@ -21,23 +23,38 @@ namespace trireme::client {
 inline constexpr char kPutStreamCall[] = "PutRecordsStream";
 
 struct ProducerShared {
-  // The options have an identity. `named`: it is the user's.
-  explicit ProducerShared(ProducerOptions with, bool named = false)
+  // The options have an identity. `named`: it is the user's. `on_numbers` is
+  // called when lanes can take numbers again.
+  ProducerShared(ProducerOptions with, bool named,
+                 std::function<void()> on_numbers)
       : options(std::move(with)),
         is_named(named),
         budget(options.unanswered_bytes_max, options.unanswered_records_max),
-        numbers(std::max<uint64_t>(options.identity->first_number, 1)) {}
+        numbers(std::max<uint64_t>(options.identity->first_number, 1),
+                std::move(on_numbers)) {}
 
   bool is_numbered() const {
     return options.delivery == Delivery::kExactlyOnce;
   }
   bool is_ordered() const { return is_numbered() && options.ordered; }
+  // Only an identity needs numbers in the order of Put. Otherwise a record gets
+  // its number when it is first sent, so that the window of numbers does not
+  // limit the backlog from which batches are made.
+  bool numbers_at_put() const { return is_numbered() && is_named; }
+  bool numbers_at_send() const { return is_numbered() && !is_named; }
+  // Who has not asked for less gets all that a request with batches can have
+  // (records.proto).
+  size_t request_records_max() const {
+    const auto asked = static_cast<size_t>(options.request_records_max);
+    return asked == kRequestRecordsMax ? NumberWindow::kRunMax : asked;
+  }
 
   const ProducerOptions options;
   const bool is_named;
   ByteBudget budget;
   NumberWindow numbers;
   ProducerCounters counters;
+  SparePacks spare_packs;
   const std::shared_ptr<FailureLedger> failures =
       std::make_shared<FailureLedger>(options.stream_name);
   std::atomic<uint64_t> records_received = 0;

@@ -1,6 +1,6 @@
 #include "client/internal/producer/put_call.h"
 
-#include "absl/time/time.h"
+#include "client/internal/rpc/encoded_puts.h"
 
 namespace trireme::client {
 namespace {
@@ -12,6 +12,22 @@ constexpr absl::Duration kLastWriteWait = absl::Milliseconds(200);
 
 void PutCall::Start(const Endpoint& connection) {
   stream_ = connection.records->PutRecordsStream(&context_);
+}
+
+void PutCall::ReadMetadata() {
+  stream_->WaitForInitialMetadata();
+  const absl::MutexLock lock(&mu_);
+  takes_encoded_ = TakesEncodedRecords(context_);
+}
+
+bool PutCall::TakesEncoded(absl::Duration wait) {
+  const auto is_known = [this]() ABSL_SHARED_LOCKS_REQUIRED(mu_) {
+    return takes_encoded_.has_value();
+  };
+  const absl::MutexLock lock(&mu_);
+  if (wait > absl::ZeroDuration())
+    mu_.AwaitWithTimeout(absl::Condition(&is_known), wait);
+  return takes_encoded_.value_or(false);
 }
 
 bool PutCall::Write(bool is_large) {

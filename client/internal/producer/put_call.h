@@ -10,10 +10,12 @@
 #include <grpcpp/support/sync_stream.h>
 
 #include <memory>
+#include <optional>
 #include <thread>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
 #include "client/internal/rpc/endpoints.h"
 
 namespace trireme::client {
@@ -27,6 +29,12 @@ class PutCall : public std::enable_shared_from_this<PutCall> {
   v1::PutRecordsRequest& request() { return request_; }
   bool Write(bool is_large);
   void WritesDone();
+
+  // The reading thread calls it first. It waits for the response headers.
+  void ReadMetadata();
+  // Whether those say that the node takes encoded records. False if they have
+  // not arrived after `wait`.
+  bool TakesEncoded(absl::Duration wait);
 
   bool Read(v1::PutRecordsResponse* response) {
     return stream_->Read(response);
@@ -48,6 +56,7 @@ class PutCall : public std::enable_shared_from_this<PutCall> {
   std::thread writer_;  // It starts with the first large request.
 
   absl::Mutex mu_;
+  std::optional<bool> takes_encoded_ ABSL_GUARDED_BY(mu_);
   bool is_writing_ ABSL_GUARDED_BY(mu_) = false;
   bool has_write_failed_ ABSL_GUARDED_BY(mu_) = false;
   bool are_reads_done_ ABSL_GUARDED_BY(mu_) = false;

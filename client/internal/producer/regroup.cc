@@ -1,33 +1,26 @@
 #include "client/internal/producer/regroup.h"
 
 #include <algorithm>
-#include <optional>
+#include <ranges>
 #include <utility>
 #include <vector>
 
-#include "client/hash_key.h"
 #include "client/internal/producer/open_containers.h"
 
 namespace trireme::client {
 namespace {
 
-std::optional<HashKey> HashKeyOf(const ProducerRecord& record) {
-  return client::HashKeyOf(record.partition_key, record.explicit_hash_key);
-}
-
 std::deque<Container> Group(std::vector<UserPut> puts, const ShardMap& shards,
                             const AggregationOptions& limits) {
-  OpenContainers open(limits, /*numbered=*/false);
+  OpenContainers open(limits);
   std::deque<Container> grouped;
-  uint64_t no_number = 0;
   for (UserPut& put : puts) {
-    const std::optional<HashKey> key = HashKeyOf(put.record);
     const ShardMap::Shard* const shard =
-        key.has_value() ? shards.ShardOf(*key) : nullptr;
+        shards.ShardOf(put.record.partition_key, put.record.explicit_hash_key);
     if (shard == nullptr) {
       grouped.emplace_back(std::move(put));
     } else {
-      open.Add(put, *shard, no_number, grouped);
+      open.Add(std::move(put), *shard, grouped);
     }
   }
   open.SealAll(grouped);
@@ -49,13 +42,14 @@ std::deque<Container> Regroup(Container container, const ShardMap& shards,
 }
 
 void GiveNumbers(std::deque<Container>& queue, NumberWindow& numbers) {
-  for (Container& container : queue) {
+  const auto end = std::ranges::find(queue, 0, &Container::attempts);
+  for (Container& container : std::ranges::subrange(queue.begin(), end)) {
     if (container.number != 0) continue;
     container.number = numbers.TakeReserved();
     if (container.number == 0) break;
   }
   auto taker = queue.begin();
-  auto giver = queue.end();
+  auto giver = end;
   for (; taker != giver; ++taker) {
     if (taker->number != 0) continue;
     do {
@@ -64,8 +58,8 @@ void GiveNumbers(std::deque<Container>& queue, NumberWindow& numbers) {
     if (giver == taker) break;
     std::swap(taker->number, giver->number);
   }
-  if (taker == queue.end() || taker->number != 0) return;
-  std::stable_partition(taker, queue.end(), [](const Container& container) {
+  if (taker == end || taker->number != 0) return;
+  std::stable_partition(taker, end, [](const Container& container) {
     return container.number != 0;
   });
 }

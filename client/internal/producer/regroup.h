@@ -17,10 +17,10 @@ namespace trireme::client {
 std::deque<Container> Regroup(Container container, const ShardMap& shards,
                               const AggregationOptions& limits);
 
-// Gives numbers to those that have none and are placed. When there are not
-// enough, those in front get the numbers of ones behind that were never
-// written; if none has any to give, what was sent before goes first, whose
-// numbers the others wait for.
+// Gives numbers to the parts of what was sent before, which is at the front.
+// When there are not enough, those in front get the numbers of ones behind that
+// were never written; if none has any to give, what was sent before goes first,
+// whose numbers the others wait for.
 void GiveNumbers(std::deque<Container>& queue, NumberWindow& numbers);
 
 }  // namespace trireme::client

@@ -1,15 +1,13 @@
 #include "client/internal/producer/request_records.h"
 
 #include <algorithm>
-#include <optional>
+#include <numeric>
+#include <utility>
 
-#include "absl/strings/string_view.h"
+#include "absl/container/flat_hash_map.h"
 
 namespace trireme::client {
 namespace {
-
-// 2^80, by which the sequence numbers of neighbours differ.
-constexpr absl::string_view kStep = "1208925819614629174706176";
 
 bool IsOutcome(const v1::PutRecordsResult& result) {
   return !result.error_code().empty() || !result.sequence_number().empty();
@@ -21,59 +19,85 @@ bool AreOutcomes(const Results& results, size_t count) {
          std::all_of(results.begin(), results.end(), IsOutcome);
 }
 
+void FillColumns(absl::string_view encoded, v1::RecordBatch& batch) {
+  for (PlainRecord record; TakePlainRecord(&encoded, &record);) {
+    const absl::string_view key = record.partition_key;
+    batch.mutable_partition_keys()->append(key.data(), key.size());
+    batch.add_partition_key_bytes(static_cast<uint32_t>(key.size()));
+    batch.mutable_data()->append(record.data.data(), record.data.size());
+    batch.add_data_bytes(static_cast<uint32_t>(record.data.size()));
+  }
+}
+
+void FillEncoded(absl::string_view encoded, BatchCompressor* compressor,
+                 v1::RecordBatch& batch) {
+  std::string frame;
+  if (compressor != nullptr && compressor->Takes(encoded.size()))
+    frame = compressor->Compress(/*stream=*/0, {&encoded, 1});
+  if (frame.empty())
+    return batch.set_encoded_records(encoded.data(), encoded.size());
+  batch.set_encoded_records(std::move(frame));
+  batch.set_compression(v1::COMPRESSION_ZSTD);
+}
+
 }  // namespace
 
-void RequestRecords::Fill(std::span<const Container> containers,
-                          Compressor* compressor,
+void RequestRecords::Fill(std::span<const Container> containers, BatchForm form,
                           v1::PutRecordsRequest& request) {
+  absl::flat_hash_map<const ShardMap::Shard*, size_t> batch_of;
   for (uint32_t i = 0; i < containers.size(); ++i) {
     const Container& container = containers[i];
     if (!container.may_be_batched()) {
       singles_.push_back(i);
       v1::PutRecordsEntry* const entry = request.add_records();
-      container.FillEntry(compressor, entry);
+      container.FillEntry(entry);
       bytes_ += entry->data().size();
       continue;
     }
-    AddToBatch(i, container.Batched(), compressor, request);
+    const auto [at, is_new] =
+        batch_of.try_emplace(container.shard(), batches_.size());
+    if (is_new) batches_.push_back({container.shard()});
+    batches_[at->second].positions.push_back(i);
+  }
+  for (const Batch& batch : batches_) {
+    std::string encoded;
+    std::vector<uint64_t> numbers;
+    for (const uint32_t position : batch.positions) {
+      const Container& container = containers[position];
+      container.AppendTo(encoded);
+      if (container.number != 0) numbers.push_back(container.number);
+    }
+    AddBatch(batch, encoded, numbers, form, request);
   }
 }
 
-void RequestRecords::Fill(std::span<const Pack> packs, Compressor* compressor,
+void RequestRecords::Fill(std::span<const Pack> packs, BatchForm form,
                           v1::PutRecordsRequest& request) {
   uint32_t position = 0;
   for (const Pack& pack : packs) {
-    for (const Pack::Record& record : pack.records()) {
-      AddToBatch(position++, pack.Batched(record), compressor, request);
-    }
+    std::vector<uint32_t> positions(pack.count());
+    std::iota(positions.begin(), positions.end(), position);
+    position += static_cast<uint32_t>(pack.count());
+    batches_.push_back({pack.shard(), std::move(positions)});
+    AddBatch(batches_.back(), pack.encoded(), pack.numbers(), form, request);
   }
 }
 
-void RequestRecords::AddToBatch(uint32_t position, const BatchedRecord& record,
-                                Compressor* compressor,
-                                v1::PutRecordsRequest& request) {
-  const auto [at, is_new] =
-      batch_of_.try_emplace(record.shard, request.batches_size());
-  if (is_new) {
-    batches_.emplace_back();
-    request.set_batches_stream_id(record.shard->stream_id);
-    v1::RecordBatch& added = *request.add_batches();
-    added.set_shard_id(record.shard->id);
-    added.set_range_digest(record.shard->range_digest);
+void RequestRecords::AddBatch(const Batch& batch, absl::string_view encoded,
+                              std::span<const uint64_t> numbers, BatchForm form,
+                              v1::PutRecordsRequest& request) {
+  request.set_batches_stream_id(batch.shard->stream_id);
+  v1::RecordBatch& added = *request.add_batches();
+  added.set_shard_id(batch.shard->id);
+  added.set_range_digest(batch.shard->range_digest);
+  added.mutable_numbers()->Add(numbers.begin(), numbers.end());
+  if (form.is_encoded) {
+    added.set_record_count(static_cast<uint32_t>(batch.positions.size()));
+    FillEncoded(encoded, form.compressor, added);
+  } else {
+    FillColumns(encoded, added);
   }
-  batches_[at->second].push_back(position);
-  std::optional<std::string> compressed;
-  if (compressor != nullptr) compressed = compressor->Compress(record.data);
-  const absl::string_view key = record.partition_key;
-  const absl::string_view data =
-      compressed.has_value() ? absl::string_view(*compressed) : record.data;
-  v1::RecordBatch& batch = *request.mutable_batches(at->second);
-  batch.mutable_partition_keys()->append(key.data(), key.size());
-  batch.add_partition_key_bytes(static_cast<uint32_t>(key.size()));
-  batch.mutable_data()->append(data.data(), data.size());
-  batch.add_data_bytes(static_cast<uint32_t>(data.size()));
-  if (record.number != 0) batch.add_numbers(record.number);
-  bytes_ += data.size();
+  bytes_ += added.encoded_records().size() + added.data().size();
 }
 
 bool RequestRecords::AreBatchesWritten(const v1::PutRecordsResponse& answer) {
@@ -84,19 +108,21 @@ bool RequestRecords::AreBatchesWritten(const v1::PutRecordsResponse& answer) {
 }
 
 bool RequestRecords::WereRerouted(const v1::PutRecordsResponse& answer) const {
-  return std::any_of(batch_of_.begin(), batch_of_.end(), [&](const auto& one) {
+  const auto has_stayed = [](const Batch& batch,
+                             const v1::RecordBatchResult& results) {
     const auto is_elsewhere = [&](const auto& result) {
-      return !result.shard_id().empty() && result.shard_id() != one.first->id;
+      return !result.shard_id().empty() && result.shard_id() != batch.shard->id;
     };
-    const v1::RecordBatchResult& batch = answer.batches(one.second);
     // A duplicate may be in a parent.
     const auto is_new_elsewhere = [&](const v1::PutRecordsResult& result) {
       return !result.duplicate() && is_elsewhere(result);
     };
-    return is_elsewhere(batch) ||
-           std::any_of(batch.records().begin(), batch.records().end(),
-                       is_new_elsewhere);
-  });
+    return !is_elsewhere(results) &&
+           std::none_of(results.records().begin(), results.records().end(),
+                        is_new_elsewhere);
+  };
+  return !std::equal(batches_.begin(), batches_.end(), answer.batches().begin(),
+                     has_stayed);
 }
 
 bool RequestRecords::AreAnsweredBy(const v1::PutRecordsResponse& answer) const {
@@ -104,27 +130,14 @@ bool RequestRecords::AreAnsweredBy(const v1::PutRecordsResponse& answer) const {
       static_cast<size_t>(answer.batches_size()) != batches_.size()) {
     return false;
   }
-  return std::equal(batches_.begin(), batches_.end(), answer.batches().begin(),
-                    [](const std::vector<uint32_t>& batch,
-                       const v1::RecordBatchResult& result) {
-                      return !result.first_sequence_number().empty() ||
-                             AreOutcomes(result.records(), batch.size());
-                    });
-}
-
-void RequestRecords::Advance(std::string& sequence_number) {
-  char* const digits = sequence_number.data();
-  size_t left = sequence_number.size();
-  unsigned carry = 0;
-  // Without a branch: nobody can foresee a carry.
-  const auto add = [&](unsigned step) {
-    char& digit = digits[--left];
-    const unsigned sum = digit - '0' + step + carry;
-    carry = (sum + 6) >> 4;
-    digit = static_cast<char>('0' + sum - 10 * carry);
-  };
-  for (size_t i = kStep.size(); i > 0 && left > 0; --i) add(kStep[i - 1] - '0');
-  while (carry != 0 && left > 0) add(0);
+  return std::equal(
+      batches_.begin(), batches_.end(), answer.batches().begin(),
+      [](const Batch& batch, const v1::RecordBatchResult& result) {
+        const std::string& first = result.first_sequence_number();
+        return first.empty()
+                   ? AreOutcomes(result.records(), batch.positions.size())
+                   : IsSequenceNumber(first);
+      });
 }
 
 }  // namespace trireme::client

@@ -1,4 +1,4 @@
-// How the containers of one request stand in it, and so in its answer: an entry
+// How the records of one request stand in it, and so in its answer: an entry
 // each, or in batches of one shard (records.proto, RecordBatch).
 #ifndef TRIREME_CLIENT_INTERNAL_PRODUCER_REQUEST_RECORDS_H_
 #define TRIREME_CLIENT_INTERNAL_PRODUCER_REQUEST_RECORDS_H_
@@ -9,31 +9,42 @@
 #include <string>
 #include <vector>
 
-#include "absl/container/flat_hash_map.h"
-#include "client/internal/format/compression.h"
+#include "absl/strings/string_view.h"
+#include "client/internal/format/sequence_step.h"
 #include "client/internal/producer/container.h"
 #include "client/internal/producer/pack.h"
+#include "proto/common/records/batch_compression.h"
 #include "trireme/v1/records.pb.h"
 
 namespace trireme::client {
 
+struct BatchForm {
+  // Nodes of release 0.4 take only columns, which have no headers.
+  bool is_encoded = true;
+  BatchCompressor* compressor = nullptr;  // Null: none.
+};
+
 class RequestRecords {
  public:
-  // Adds them to the request. `compressor`: null for none.
-  void Fill(std::span<const Container> containers, Compressor* compressor,
+  struct Batch {
+    const ShardMap::Shard* shard;
+    std::vector<uint32_t> positions;  // Of its containers.
+  };
+
+  // Adds them to the request.
+  void Fill(std::span<const Container> containers, BatchForm form,
             v1::PutRecordsRequest& request);
-  // The same, in batches; positions are those of the containers they would be.
-  void Fill(std::span<const Pack> packs, Compressor* compressor,
+  // The same, as one batch each. Positions are those of the containers that
+  // they would be.
+  void Fill(std::span<const Pack> packs, BatchForm form,
             v1::PutRecordsRequest& request);
-  // Of their data, as it was sent.
+  // Of their data, and of the rest of encoded records, as it was sent.
   uint64_t bytes() const { return bytes_; }
-  // One for each shard that it has batched records of.
-  size_t batch_count() const { return batches_.size(); }
 
   // The positions of the containers that have an entry, in the entries' order.
   const std::vector<uint32_t>& singles() const { return singles_; }
-  // The index of each shard's batch.
-  const auto& batch_of() const { return batch_of_; }
+  // In the request's order.
+  const std::vector<Batch>& batches() const { return batches_; }
 
   // The answer says what became of each.
   bool AreAnsweredBy(const v1::PutRecordsResponse& answer) const;
@@ -47,14 +58,12 @@ class RequestRecords {
   void ForEach(const v1::PutRecordsResponse& answer, Settle settle) const;
 
  private:
-  void AddToBatch(uint32_t position, const BatchedRecord& record,
-                  Compressor* compressor, v1::PutRecordsRequest& request);
-  // To the sequence number of the next record of a batch.
-  static void Advance(std::string& sequence_number);
+  void AddBatch(const Batch& batch, absl::string_view encoded,
+                std::span<const uint64_t> numbers, BatchForm form,
+                v1::PutRecordsRequest& request);
 
-  std::vector<uint32_t> singles_;               // Those with an entry.
-  std::vector<std::vector<uint32_t>> batches_;  // Those of each batch.
-  absl::flat_hash_map<const ShardMap::Shard*, int> batch_of_;
+  std::vector<uint32_t> singles_;  // Those with an entry.
+  std::vector<Batch> batches_;
   uint64_t bytes_ = 0;
 };
 
@@ -67,7 +76,7 @@ void RequestRecords::ForEach(const v1::PutRecordsResponse& answer,
   v1::PutRecordsResult written;
   for (size_t i = 0; i < batches_.size(); ++i) {
     const v1::RecordBatchResult& result = answer.batches(static_cast<int>(i));
-    const std::vector<uint32_t>& batch = batches_[i];
+    const std::vector<uint32_t>& batch = batches_[i].positions;
     if (result.first_sequence_number().empty()) {
       for (size_t j = 0; j < batch.size(); ++j) {
         settle(batch[j], result.records(static_cast<int>(j)));
@@ -78,7 +87,7 @@ void RequestRecords::ForEach(const v1::PutRecordsResponse& answer,
     written.set_sequence_number(result.first_sequence_number());
     for (const uint32_t container : batch) {
       settle(container, written);
-      Advance(*written.mutable_sequence_number());
+      AdvanceSequenceNumber(1, written.mutable_sequence_number());
     }
   }
 }

@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "client/internal/producer/pack_order.h"
+#include "absl/time/clock.h"
 #include "client/internal/producer/regroup.h"
 
 namespace trireme::client {
@@ -15,82 +15,123 @@ constexpr absl::Duration kPatientSweepPause = absl::Milliseconds(250);
 
 }  // namespace
 
-Strand::Strand(ProducerShared& shared)
-    : shared_(shared),
-      open_(shared.options.aggregation.value_or(AggregationOptions()),
-            shared.is_numbered()) {}
-
-bool Strand::Add(UserPut& put, const ShardMap::Shard* shard, uint64_t& number) {
-  has_time_to_live_ |= put.member.has_time_to_live;
-  if (shared_.options.aggregation.has_value() && shard != nullptr) {
-    return open_.Add(put, *shard, number, queue_);
-  }
-  if (shared_.is_numbered() && number == 0) return false;
-  if (Pack::Takes(put.record, shard)) {
-    AddToPack(put, *shard, std::exchange(number, 0));
-    return true;
-  }
-  Unpack();
-  queue_.emplace_back(std::move(put), shard).number = std::exchange(number, 0);
-  return true;
+Member NewRecord::ToMember(absl::Time put_at,
+                           absl::Duration delivery_timeout) const {
+  return {.done = std::move(done),
+          .put_at = put_at,
+          .expires = put_at + record.time_to_live.value_or(delivery_timeout),
+          .tag = record.tag,
+          .bytes = static_cast<uint32_t>(record.bytes()),
+          .data_bytes = static_cast<uint32_t>(record.data.size()),
+          .thread = PuttingThread(),
+          .half = half,
+          .has_time_to_live = record.time_to_live.has_value()};
 }
 
-void Strand::AddToPack(UserPut& put, const ShardMap::Shard& shard,
-                       uint64_t number) {
-  if (packs_.empty() ||
-      !packs_.back().HasRoomFor(put.record.bytes(), shared_.options)) {
-    packs_.push_back(spare_packs_.Take(newest_pack_));
+Strand::Strand(ProducerShared& shared)
+    : shared_(shared),
+      open_(shared.options.aggregation.value_or(AggregationOptions())) {}
+
+absl::Time Strand::Add(const NewRecord& added) {
+  has_time_to_live_ |= added.record.time_to_live.has_value();
+  const bool is_aggregated = shared_.options.aggregation.has_value();
+  if (added.shard != nullptr && !is_aggregated &&
+      added.record.explicit_hash_key.empty())
+    return AddToPack(added);
+  Member member = added.ToMember(absl::Now(), shared_.options.delivery_timeout);
+  const absl::Time expires = member.expires;
+  UserPut put{std::move(added.record), std::move(member)};
+  if (added.shard != nullptr && is_aggregated) {
+    open_.Add(std::move(put), *added.shard, queue_);
+  } else {
+    Unpack();
+    queue_.emplace_back(std::move(put), added.shard).number = added.number;
   }
-  packs_.back().Add(put, shard, number);
-  newest_pack_ = packs_.back().size();
-  ++packed_.records;
-  packed_.bytes += put.record.bytes();
+  return expires;
+}
+
+absl::Time Strand::AddToPack(const NewRecord& added) {
+  const ProducerOptions& options = shared_.options;
+  const PlainRecord record{added.record.partition_key, added.record.data,
+                           added.headers};
+  const uint64_t bytes = EncodedBytes(record.content_bytes());
+  Pack*& pack = open_packs_[added.shard];
+  // A request takes a pack whole, so its limits hold here too.
+  if (pack == nullptr || pack->count() == shared_.request_records_max() ||
+      pack->encoded().size() + bytes >
+          std::min(kBatchBytesMax, options.request_bytes_max)) {
+    pack = &packs_.emplace_back(shared_.spare_packs.Take());
+    pack->set_shard(added.shard);
+  }
+  // The exact clock is slow, and only the first record sets the pack's timer.
+  const absl::Time put_at =
+      pack->count() == 0 || added.record.time_to_live.has_value()
+          ? absl::Now()
+          : std::max(added.coarse_now, pack->members().back().put_at);
+  pack->Add(record, added.ToMember(put_at, options.delivery_timeout),
+            added.number);
+  ++packed_records_;
+  packed_bytes_ += bytes;
+  return pack->expires();
 }
 
 void Strand::Unpack() {
+  if (packs_.empty()) return;
   for (; !packs_.empty(); packs_.pop_front()) {
     for (Container& container : std::move(packs_.front()).ToContainers()) {
       queue_.push_back(std::move(container));
     }
   }
-  packed_ = {};
-  ordered_packs_ = 0;
+  open_packs_.clear();
+  packed_records_ = 0;
+  packed_bytes_ = 0;
 }
 
-void Strand::OrderBacklog(Pack::Size request) {
-  if (ordered_packs_ > 0 || next_pack() == nullptr ||
-      (packed_.records <= request.records && packed_.bytes <= request.bytes))
-    return;
-  ordered_packs_ = OrderByShard(packs_, spare_packs_, shared_.options);
+bool Strand::IsReady() const {
+  if (!MaySend()) return false;
+  // After a failure, one request is in flight until it succeeds: the shard
+  // would reject those behind it.
+  if (has_failed_ && unanswered_ > 0 && shared_.is_ordered()) return false;
+  return !shared_.numbers_at_send() || !shared_.numbers.is_full() ||
+         (!queue_.empty() && queue_.front().number != 0);
 }
 
 void Strand::AddTo(Backlog& backlog) const {
-  if (!MaySend() || WaitsForAnswer()) return;
-  const Member& oldest = queue_.empty()
-                             ? packs_.front().records().front().member
-                             : queue_.front().members().front();
-  backlog.put_at = std::min(backlog.put_at, oldest.put_at);
-  backlog.records += queue_.size() + packed_.records;
-  backlog.bytes += packed_.records * kEntryFieldBytes + packed_.bytes;
+  if (!IsReady()) return;
+  backlog.put_at = std::min(backlog.put_at, next_put_at());
+  backlog.records += queue_.size() + packed_records_;
+  backlog.bytes += packed_bytes_;
   if (queue_.empty()) return;
   backlog.bytes += queue_.size() * queue_.back().EntryBytes();
   backlog.has_aggregate |= queue_.back().is_aggregate();
 }
 
-void Strand::MoveTo(std::vector<Container>& sent) {
-  sent.push_back(std::move(queue_.front()));
+bool Strand::MoveTo(std::vector<Container>& sent) {
+  Container& next = queue_.front();
+  if (shared_.numbers_at_send() && next.number == 0) {
+    next.number = shared_.numbers.TryTakeRun(1);
+    if (next.number == 0) return false;
+  }
+  sent.push_back(std::move(next));
   queue_.pop_front();
   ++unanswered_;
+  return true;
 }
 
-void Strand::MoveTo(std::vector<Pack>& sent) {
-  const Pack::Size size = packs_.front().size();
-  sent.push_back(std::move(packs_.front()));
+bool Strand::MoveTo(std::vector<Pack>& sent) {
+  Pack& next = packs_.front();
+  if (shared_.numbers_at_send()) {
+    const uint64_t first = shared_.numbers.TryTakeRun(next.count());
+    if (first == 0) return false;
+    next.NumberFrom(first);
+  }
+  if (open_packs_.at(next.shard()) == &next) open_packs_.erase(next.shard());
+  packed_records_ -= next.count();
+  packed_bytes_ -= next.encoded().size();
+  unanswered_ += next.count();
+  sent.push_back(std::move(next));
   packs_.pop_front();
-  if (ordered_packs_ > 0) --ordered_packs_;
-  packed_.records -= size.records;
-  packed_.bytes -= size.bytes;
-  unanswered_ += size.records;
+  return true;
 }
 
 uint64_t Strand::Follow(size_t chain, uint64_t first, uint64_t last,
@@ -195,14 +236,23 @@ std::deque<Container> Strand::Place(Container container, const ShardMap& shards,
   return parts;
 }
 
+absl::Time Strand::PatientUntil(absl::Time now,
+                                const LinkProgress& lane) const {
+  // On a slow link, a strand can wait long for its turn.
+  absl::Time since = is_rejected_ ? progressed_at_ : lane.at;
+  // So it can for the numbers that another one holds, until those expire.
+  const bool has_retries =
+      !failed_.empty() || (!queue_.empty() && queue_.front().attempts > 0);
+  if (shared_.numbers_at_send() && !has_retries)
+    since = std::max(since, shared_.numbers.FullUntil(now));
+  return since + shared_.options.delivery_timeout + lane.upload;
+}
+
 absl::Time Strand::GiveUpExpired(absl::Time now, const LinkProgress& lane,
                                  const absl::Status& why, Outcomes& outcomes) {
   Expiry expiry = {now};
   if (shared_.options.waits_while_progressing) {
-    // On a slow link, a strand can wait long for its turn.
-    const absl::Time patient_until = (is_rejected_ ? progressed_at_ : lane.at) +
-                                     shared_.options.delivery_timeout +
-                                     lane.upload;
+    const absl::Time patient_until = PatientUntil(now, lane);
     if (now < patient_until && !has_time_to_live_) return patient_until;
     expiry.of_delivery =
         now < patient_until ? absl::InfinitePast() : now - lane.upload;

@@ -20,7 +20,6 @@
 #include "client/internal/producer/outcomes.h"
 #include "client/internal/producer/pack.h"
 #include "client/internal/producer/producer_shared.h"
-#include "client/internal/producer/spare_packs.h"
 #include "client/internal/rpc/backoff.h"
 #include "client/internal/rpc/shard_map.h"
 
@@ -39,12 +38,26 @@ struct LinkProgress {
   absl::Duration upload;  // It extends the delivery timeout.
 };
 
+// A record that Put has checked, and whose bytes are acquired from the budget.
+struct NewRecord {
+  ProducerRecord& record;
+  PutCallback& done;
+  absl::string_view headers;  // Those of the record, encoded.
+  absl::Time coarse_now;      // Up to one tick of the kernel's clock ago.
+  ByteBudget::Half half = 0;
+  const ShardMap::Shard* shard = nullptr;  // Null: not known.
+  uint64_t number = 0;                     // If it gets one at Put.
+
+  // Takes the callback.
+  Member ToMember(absl::Time put_at, absl::Duration delivery_timeout) const;
+};
+
 class Strand {
  public:
   explicit Strand(ProducerShared& shared);
 
-  // See ProducerLane::Add.
-  bool Add(UserPut& put, const ShardMap::Shard* shard, uint64_t& number);
+  // Returns when it expires.
+  absl::Time Add(const NewRecord& added);
   // What others could join, and has waited long enough for them.
   void SealDue(absl::Time now) { open_.SealDue(now, queue_); }
   absl::Time seal_at() const { return open_.seal_at(); }
@@ -57,12 +70,14 @@ class Strand {
   bool MaySend() const {
     return next_container() != nullptr || next_pack() != nullptr;
   }
-  // After a failure, one request is in flight until it succeeds: the shard
-  // would reject those behind it.
-  bool WaitsForAnswer() const {
-    return has_failed_ && unanswered_ > 0 && shared_.is_ordered();
+  // It may be sent now.
+  bool IsReady() const;
+  // When the next record was put. There must be one.
+  absl::Time next_put_at() const {
+    return queue_.empty() ? packs_.front().members().front().put_at
+                          : queue_.front().members().front().put_at;
   }
-  // Adds what waits, if it may be sent.
+  // Adds what waits, if it is ready.
   void AddTo(Backlog& backlog) const;
   // What may be sent next is one of these; null: it is not.
   const Container* next_container() const {
@@ -73,16 +88,10 @@ class Strand {
     if (!queue_.empty() || !failed_.empty()) return nullptr;
     return packs_.empty() ? nullptr : &packs_.front();
   }
-  // The next one, which is sent, goes to the back of `sent`.
-  void MoveTo(std::vector<Container>& sent);
-  void MoveTo(std::vector<Pack>& sent);
-  // What waits in packs goes on in containers.
-  void Unpack();
-  // If the packs do not fit in one `request`, orders them by shard, so that
-  // each request has many records of few shards.
-  void OrderBacklog(Pack::Size request);
-  // Whether the next pack is one that OrderBacklog has made.
-  bool has_ordered() const { return ordered_packs_ > 0; }
+  // The next one, which is sent, goes to the back of `sent`. False if it needs
+  // numbers, and there are none.
+  bool MoveTo(std::vector<Container>& sent);
+  bool MoveTo(std::vector<Pack>& sent);
 
   // Call it before a request takes records of this strand.
   void BeginRequest() {
@@ -124,17 +133,19 @@ class Strand {
                            const absl::Status& why, Outcomes& outcomes);
   void FailAll(const absl::Status& why, Outcomes& outcomes);
 
-  // These alone need no lock of the lane.
-  SparePacks& spare_packs() { return spare_packs_; }
-
  private:
-  void AddToPack(UserPut& put, const ShardMap::Shard& shard, uint64_t number);
+  absl::Time AddToPack(const NewRecord& added);
+  // What waits in packs goes on in containers.
+  void Unpack();
+  // Up to when records without a time to live wait, as far as is known.
+  absl::Time PatientUntil(absl::Time now, const LinkProgress& lane) const;
   // All that was sent is answered, and what failed is in the queue.
   bool MayPlace() const { return unanswered_ == 0 && failed_.empty(); }
   // By PlaceAll, before it is sent.
   bool IsToBePlaced(const Container& container) const {
     return container.met_wrong_shard ||
-           (shared_.is_numbered() && container.number == 0);
+           (shared_.is_numbered() && container.number == 0 &&
+            container.attempts > 0);
   }
   std::deque<Container> Place(Container container, const ShardMap& shards,
                               bool* may_regroup) const;
@@ -142,11 +153,11 @@ class Strand {
   ProducerShared& shared_;
   OpenContainers open_;
   std::deque<Container> queue_;
-  std::deque<Pack> packs_;    // They come after the queue.
-  Pack::Size packed_;         // All of them.
-  Pack::Size newest_pack_;    // The next one is likely to be as large.
-  size_t ordered_packs_ = 0;  // At the front; see OrderByShard.
-  SparePacks spare_packs_;
+  std::deque<Pack> packs_;  // They come after the queue, oldest first.
+  // The newest pack of each shard that has one.
+  absl::flat_hash_map<const ShardMap::Shard*, Pack*> open_packs_;
+  size_t packed_records_ = 0;
+  uint64_t packed_bytes_ = 0;
   // To be sent again, oldest first. While there are any, nothing new is sent.
   std::vector<Container> failed_;
   size_t unanswered_ = 0;

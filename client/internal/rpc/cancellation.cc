@@ -20,14 +20,10 @@ void Cancellation::Cancel() {
   running_ = false;
 }
 
-bool Cancellation::cancelled() const {
-  absl::MutexLock lock(&mu_);
-  return cancelled_;
-}
-
 bool Cancellation::WaitFor(absl::Duration duration) {
   absl::MutexLock lock(&mu_);
-  return !mu_.AwaitWithTimeout(absl::Condition(&cancelled_), duration);
+  return !mu_.AwaitWithTimeout(absl::Condition(this, &Cancellation::cancelled),
+                               duration);
 }
 
 Cancellation::Hook::Hook(Cancellation& owner, std::function<void()> on_cancel)

@@ -9,6 +9,7 @@
 #include "client/error.h"
 #include "client/internal/rpc/backoff.h"
 #include "client/internal/rpc/client_calls.h"
+#include "client/internal/rpc/encoded_puts.h"
 #include "client/internal/rpc/topology.h"
 #include "client/internal/rpc/upload_time.h"
 #include "client/status_macros.h"
@@ -289,6 +290,11 @@ absl::StatusOr<v1::PutRecordResponse> Client::PutRecord(
       Put("PutRecord", request.stream_name(), request.partition_key(),
           request.explicit_hash_key(), request.ByteSizeLong(),
           [&](const Endpoint& endpoint, grpc::ClientContext* context) {
+            if (!request.headers().empty()) {
+              grpc::Status takes =
+                  CheckTakesHeaders(endpoint, *context, cancellation_);
+              if (!takes.ok()) return takes;
+            }
             return endpoint.records->PutRecord(context, request, &response);
           }));
   return response;
@@ -317,11 +323,19 @@ absl::StatusOr<v1::PutRecordsResponse> Client::TryPutRecords(
   const v1::PutRecordsEntry& first =
       request.records_size() > 0 ? request.records(0)
                                  : v1::PutRecordsEntry::default_instance();
+  const bool has_headers = std::any_of(
+      request.records().begin(), request.records().end(),
+      [](const v1::PutRecordsEntry& one) { return !one.headers().empty(); });
   v1::PutRecordsResponse response;
   CLIENT_RETURN_IF_ERROR(
       Put("PutRecords", request.stream_name(), first.partition_key(),
           first.explicit_hash_key(), request.ByteSizeLong(),
           [&](const Endpoint& endpoint, grpc::ClientContext* context) {
+            if (has_headers) {
+              grpc::Status takes =
+                  CheckTakesHeaders(endpoint, *context, cancellation_);
+              if (!takes.ok()) return takes;
+            }
             return endpoint.records->PutRecords(context, request, &response);
           }));
   return response;
@@ -356,14 +370,18 @@ absl::StatusOr<v1::GetRecordsResponse> Client::GetRecords(
 
 absl::StatusOr<v1::GetRecordsResponse> Client::GetRecords(
     v1::GetRecordsRequest request) {
-  if (request.bytes_max() == 0) request.set_bytes_max(kReadBytesMax);
   v1::GetRecordsResponse response;
-  CLIENT_RETURN_IF_ERROR(
-      Call("GetRecords", Repeat::kFreely,
-           [&](const Endpoint& endpoint, grpc::ClientContext* context) {
-             return endpoint.records->GetRecords(context, request, &response);
-           }));
+  CLIENT_RETURN_IF_ERROR(GetRecords(std::move(request), &response));
   return response;
+}
+
+absl::Status Client::GetRecords(v1::GetRecordsRequest request,
+                                v1::GetRecordsResponse* response) {
+  if (request.bytes_max() == 0) request.set_bytes_max(kReadBytesMax);
+  return Call("GetRecords", Repeat::kFreely,
+              [&](const Endpoint& endpoint, grpc::ClientContext* context) {
+                return endpoint.records->GetRecords(context, request, response);
+              });
 }
 
 absl::StatusOr<v1::GetClusterStatusResponse> Client::GetClusterStatus() {

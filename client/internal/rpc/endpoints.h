@@ -75,6 +75,7 @@ struct Endpoint {
   std::shared_ptr<KeyTokens> tokens;  // Null: calls are nobody's.
   // The client knows other nodes, so a starting node need not hold its calls.
   bool fails_fast = false;
+  mutable std::atomic<bool> takes_headers = false;  // See encoded_puts.h.
   mutable absl::Mutex uploads_mu;
   mutable std::shared_ptr<const Endpoint> uploads ABSL_GUARDED_BY(uploads_mu);
 

@@ -4,7 +4,6 @@
 #define TRIREME_CLIENT_INTERNAL_RPC_SHARD_MAP_H_
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -32,10 +31,14 @@ class ShardMap {
   const std::string& stream_id() const { return stream_id_; }
   // Those that open shards belong to, ascending.
   const std::vector<uint32_t>& groups() const { return groups_; }
+  size_t open_shards() const { return open_.size(); }
   // The open shard that has the key; null: none has. Lives as long as the map.
   const Shard* ShardOf(HashKey key) const;
   // By the explicit hash key, or by the partition key's MD5 if that is empty.
-  // None when the hash key is malformed or no open shard has it.
+  // Also null when the hash key is malformed.
+  const Shard* ShardOf(absl::string_view partition_key,
+                       absl::string_view explicit_hash_key) const;
+  // That shard's group.
   std::optional<uint32_t> GroupOf(absl::string_view partition_key,
                                   absl::string_view explicit_hash_key) const;
   // A closed shard's too.
@@ -43,7 +46,8 @@ class ShardMap {
 
  private:
   std::string stream_id_;
-  std::map<HashKey, Shard> by_start_;  // Open shards.
+  std::vector<Shard> open_;      // By their first hash key.
+  std::vector<HashKey> starts_;  // Those keys.
   std::vector<uint32_t> groups_;
   absl::flat_hash_map<std::string, uint32_t> group_by_id_;  // Closed ones too.
 };

@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "client/error.h"
-#include "client/internal/format/compression.h"
 #include "client/producer.h"
 #include "client/unpack.h"
 #include "tests/unit/client/fake_client_test.h"
@@ -410,6 +409,8 @@ TEST_F(AggregatingProducerTest, ASplitWithFewNumbersLeftOnlySlowsItDown) {
   ProducerOptions options = Options("one");
   options.aggregation->aggregate_records_max = 2;
   options.request_records_max = 500;
+  options.ordered = false;  // So that they are sent, and have numbers.
+  options.requests_in_flight_max = 1'000;
   options.delivery_timeout = absl::Minutes(15);  // A sanitizer needs minutes.
   Outcomes outcomes;
   Producer producer(*client_, options);
@@ -486,33 +487,6 @@ TEST_F(AggregatingProducerTest, AnAggregateOverTheStreamsLimitIsPutInParts) {
   }
   producer.Close();
   ExpectEachOnceInOrder("one", 8, 1, outcomes);
-}
-
-TEST_F(AggregatingProducerTest, WhatIsPutIsCompressed) {
-  ProducerOptions options = Options("one");
-  options.aggregation->aggregate_records_max = 100;
-  options.compression = CompressionOptions();
-  Outcomes outcomes;
-  Producer producer(*client_, options);
-  PutRange(producer, 0, 1000, 7, outcomes);
-  producer.Close();
-  for (const v1::Record& record : fake_.records("one")) {
-    EXPECT_TRUE(MayBeCompressed(record.data()));
-  }
-  ExpectEachOnceInOrder("one", 1000, 7, outcomes);
-}
-
-TEST_F(AggregatingProducerTest, SingleRecordsAreCompressedToo) {
-  ProducerOptions options = Options("one");
-  options.aggregation.reset();
-  options.compression = CompressionOptions();
-  Producer producer(*client_, options);
-  const std::string text(1000, 't');
-  EXPECT_TRUE(producer.Put({"k", text}).get().ok());
-  EXPECT_TRUE(producer.Put({"k", "short"}).get().ok());
-  EXPECT_LT(fake_.records("one").at(0).data().size(), 100u);
-  EXPECT_EQ(fake_.records("one").at(1).data(), "short");
-  EXPECT_EQ(Read("one").at(0).second.data, text);
 }
 
 TEST_F(AggregatingProducerTest, OptionsThatExcludeEachOtherAreRefused) {

@@ -1,13 +1,13 @@
 #include <gtest/gtest.h>
 #include <zstd.h>
 
-#include "absl/random/random.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "client/error.h"
 #include "client/internal/format/aggregation.h"
 #include "client/internal/format/compression.h"
 #include "client/unpack.h"
+#include "tests/unit/client/marked_frame.h"
 
 namespace trireme::client {
 namespace {
@@ -16,13 +16,6 @@ std::string Text(size_t lines) {
   std::string text;
   for (size_t i = 0; i < lines; ++i) absl::StrAppend(&text, "order ", i, "\n");
   return text;
-}
-
-std::string Noise(size_t bytes) {
-  absl::BitGen random;
-  std::string noise(bytes, '\0');
-  for (char& c : noise) c = static_cast<char>(absl::Uniform(random, 0, 256));
-  return noise;
 }
 
 // As a program does that knows nothing of us; without a content size when
@@ -37,41 +30,11 @@ std::string Frame(const std::string& data, bool streamed = false) {
   return frame;
 }
 
-TEST(CompressionTest, WhatIsCompressedComesBack) {
-  Compressor compressor(3);
+TEST(CompressionTest, WhatRelease04HasCompressedComesBack) {
   for (const std::string& data : {Text(10), Text(100'000), Text(30)}) {
-    const auto compressed = compressor.Compress(data);
-    ASSERT_TRUE(compressed.has_value());
-    EXPECT_LT(compressed->size(), data.size());
-    EXPECT_TRUE(MayBeCompressed(*compressed));
-    EXPECT_EQ(Decompress(*compressed).value(), data);
+    EXPECT_TRUE(IsProducerFrame("k", MarkedFrame(data)));
+    EXPECT_EQ(Decompress(MarkedFrame(data)).value(), data);
   }
-}
-
-TEST(CompressionTest, WhatWouldNotBeSmallerStaysAsItIs) {
-  Compressor compressor(3);
-  EXPECT_FALSE(compressor.Compress("").has_value());
-  EXPECT_FALSE(compressor.Compress("order 1").has_value());
-  EXPECT_FALSE(compressor.Compress(Noise(10'000)).has_value());
-}
-
-TEST(CompressionTest, DataThatLooksCompressedComesBackAsItWas) {
-  Compressor compressor(3);
-  for (const std::string& data :
-       {Frame(Text(10)), Frame(Noise(100)), std::string("\x28\xB5\x2F\xFD"),
-        "\x28\xB5\x2F\xFD" + std::string(9 << 20, '0')}) {
-    const auto compressed = compressor.Compress(data);
-    ASSERT_TRUE(compressed.has_value());
-    EXPECT_EQ(Decompress(*compressed).value(), data);
-  }
-}
-
-TEST(CompressionTest, NothingIsCompressedMoreThanAReaderTakes) {
-  Compressor compressor(3);
-  EXPECT_FALSE(compressor.Compress(std::string(10 << 20, '0')).has_value());
-  const auto little = compressor.Compress(std::string(5'000, '0'));
-  ASSERT_TRUE(little.has_value());
-  EXPECT_EQ(Decompress(*little).value(), std::string(5'000, '0'));
 }
 
 TEST(CompressionTest, DataThatIsNotOneWholeFrameIsGivenAsItIs) {

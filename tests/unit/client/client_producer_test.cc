@@ -86,7 +86,7 @@ TEST_F(ProducerTest, RecordsInPacksAndLargerOnesKeepTheirOrder) {
   Producer producer(*client_, {.stream_name = "s"});
   for (int i = 0; i < 3000; ++i) {
     std::string data = absl::StrCat(i);
-    if (i % 401 == 400) data.resize(Pack::kRecordBytesMax + 1, ' ');
+    if (i % 401 == 400) data.resize(kBatchBytesMax + 1, ' ');
     ASSERT_TRUE(producer.Put({absl::StrCat("key", i % 3), data}, nullptr).ok());
     if (i % 1000 == 0) producer.Flush();
   }

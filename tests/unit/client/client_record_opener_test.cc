@@ -10,6 +10,7 @@
 #include "client/internal/format/compression.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/unit/client/marked_frame.h"
 
 namespace trireme::client {
 namespace {
@@ -42,6 +43,32 @@ TEST(RecordOpenerTest, AnAggregateThatIsDoneInPartIsGivenWholeAgain) {
   EXPECT_EQ(Opened(raw, "plain", {{"5", 0}}).size(), 0);
 }
 
+TEST(RecordOpenerTest, TheMembersOfAnAggregateInheritItsHeaders) {
+  const UserRecord record = {
+      .position = {"5"}, .data = AggregateOfThree(), .headers = {{"a", "b"}}};
+  std::vector<UserRecord> records;
+  RecordOpener opener(true, false, std::nullopt);
+  ASSERT_TRUE(opener.Add(record, std::nullopt, &records).ok());
+  ASSERT_EQ(records.size(), 3);
+  for (const UserRecord& member : records)
+    EXPECT_EQ(member.headers, record.headers);
+}
+
+TEST(RecordOpenerTest, HeadersThatWouldFillTheMemoryKeepAnAggregateWhole) {
+  Aggregate aggregate;
+  for (int i = 0; i < 3000; ++i) aggregate.Add({.partition_key = "k"});
+  const UserRecord record = {.position = {"5"},
+                             .data = aggregate.Encode(),
+                             .headers = {{"a", std::string(30'000, 'b')}}};
+  std::vector<UserRecord> records;
+  RecordOpener opener(true, false, std::nullopt);
+  EXPECT_TRUE(
+      absl::IsResourceExhausted(opener.Add(record, std::nullopt, &records)));
+  ASSERT_EQ(records.size(), 1);
+  EXPECT_EQ(records[0].data, record.data);
+  EXPECT_EQ(records[0].headers, record.headers);
+}
+
 TEST(RecordOpenerTest, TheCheckpointOfAWholeAggregateCoversAllOfIt) {
   RecordOpener raw(false, false, std::nullopt);
   EXPECT_EQ(raw.Stored(Opened(raw, "plain").at(0).position).sub_sequence_number,
@@ -56,8 +83,7 @@ TEST(RecordOpenerTest, TheCheckpointOfAWholeAggregateCoversAllOfIt) {
 }
 
 TEST(RecordOpenerTest, DecompressingKeepsAnAggregateWhole) {
-  const std::string packed =
-      Compressor(1).Compress(AggregateOfThree()).value_or("");
+  const std::string packed = MarkedFrame(AggregateOfThree());
   RecordOpener decompressing(false, true, std::nullopt);
   EXPECT_EQ(Opened(decompressing, packed).at(0).data, AggregateOfThree());
   RecordOpener raw(false, false, std::nullopt);
@@ -82,9 +108,7 @@ TEST(RecordOpenerTest, AFrameOfTheUserStaysAsItIs) {
       while (text.size() < bytes) absl::StrAppend(&text, "order ", text.size());
       EXPECT_EQ(Opened(opener, frame_of(text)).at(0).data, frame_of(text));
       EXPECT_EQ(Opened(all, frame_of(text)).at(0).data, text);
-      EXPECT_EQ(
-          Opened(opener, Compressor(1).Compress(text).value_or("")).at(0).data,
-          text);
+      EXPECT_EQ(Opened(opener, MarkedFrame(text)).at(0).data, text);
     }
     // As a Producer of release 0.3 wrote it.
     EXPECT_EQ(Opened(opener, frame_of(AggregateOfThree())).at(0).data,

@@ -45,6 +45,15 @@ TEST(GiveNumbersTest, NewOnesAreTakenInOrder) {
   EXPECT_EQ(queue[3].number, 8u);
 }
 
+TEST(GiveNumbersTest, WhatWasNeverSentGetsNone) {
+  std::deque<Container> queue = Queue({"0", "0"});
+  queue[1].attempts = 0;
+  NumberWindow numbers(7);
+  GiveNumbers(queue, numbers);
+  EXPECT_EQ(queue[0].number, 7u);
+  EXPECT_EQ(queue[1].number, 0u);
+}
+
 TEST(GiveNumbersTest, ThoseInFrontGetTheNumbersOfThoseBehind) {
   EXPECT_EQ(After({"1", "0", "2", "0", "3"}), "1:1 2:3 3:2 4:0 5:0");
   EXPECT_EQ(After({"0", "0", "1", "2"}), "1:2 2:1 3:0 4:0");

@@ -27,7 +27,7 @@ class RequestRecordsTest : public ::testing::Test {
     containers_.emplace_back(UserPut{.record = {key, key + "-data", hash_key}},
                              shard);
   }
-  void Fill() { records_.Fill(containers_, /*compressor=*/nullptr, request_); }
+  void Fill() { records_.Fill(containers_, form_, request_); }
   static v1::RecordBatchResult Written(const char* first) {
     v1::RecordBatchResult result;
     result.set_shard_id("shard");
@@ -46,6 +46,7 @@ class RequestRecordsTest : public ::testing::Test {
 
   const ShardMap::Shard one_{"stream", "one", {}, 1};
   const ShardMap::Shard two_{"stream", "two", {}, 2};
+  BatchForm form_;
   std::vector<Container> containers_;
   RequestRecords records_;
   v1::PutRecordsRequest request_;
@@ -60,9 +61,9 @@ TEST_F(RequestRecordsTest, RecordsOfAShardShareABatch) {
   Fill();
   ASSERT_EQ(request_.batches_size(), 2);
   EXPECT_EQ(request_.batches(0).shard_id(), "one");
-  EXPECT_EQ(request_.batches(0).partition_keys(), "ac");
-  EXPECT_EQ(request_.batches(0).data(), "a-datac-data");
-  EXPECT_EQ(request_.batches(1).partition_key_bytes(0), 2u);
+  EXPECT_EQ(request_.batches(0).record_count(), 2u);
+  EXPECT_EQ(request_.batches(1).encoded_records(),
+            std::string("\2\0\0\0\7\0\0\0bbbb-data", 17));
   EXPECT_EQ(request_.batches_stream_id(), "stream");
   ASSERT_EQ(request_.records_size(), 2);
   EXPECT_EQ(request_.records(0).partition_key(), "d");
@@ -76,6 +77,19 @@ TEST_F(RequestRecordsTest, RecordsOfAShardShareABatch) {
   ASSERT_TRUE(records_.AreAnsweredBy(answer));
   EXPECT_EQ(Told(answer),
             (std::vector<std::string>{kFirst, "worse", kSecond, "bad", "5"}));
+}
+
+TEST_F(RequestRecordsTest, TheOlderFormHasColumns) {
+  form_.is_encoded = false;
+  Add("a", &one_);
+  Add("cc", &one_);
+  Fill();
+  const v1::RecordBatch& batch = request_.batches(0);
+  EXPECT_EQ(batch.partition_keys(), "acc");
+  EXPECT_EQ(batch.partition_key_bytes(1), 2u);
+  EXPECT_EQ(batch.data(), "a-datacc-data");
+  EXPECT_EQ(batch.data_bytes(1), 7u);
+  EXPECT_EQ(batch.encoded_records(), "");
 }
 
 TEST_F(RequestRecordsTest, NumbersOfABatchFollowTheFirst) {

@@ -4,7 +4,9 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "proto/call_metadata.h"
 #include "tests/unit/client/fake_answers.h"
+#include "tests/unit/client/fake_blocks.h"
 #include "tests/unit/client/fake_trireme.h"
 
 namespace trireme::testing {
@@ -27,6 +29,7 @@ class FakeTrireme::RecordsService : public v1::Records::Service {
     if (stream == nullptr) return NotFound("Stream " + in->stream_name());
     v1::PutRecordsEntry entry;
     entry.set_data(in->data());
+    *entry.mutable_headers() = in->headers();
     entry.set_partition_key(in->partition_key());
     entry.set_explicit_hash_key(in->explicit_hash_key());
     v1::PutRecordsResult result;
@@ -51,13 +54,16 @@ class FakeTrireme::RecordsService : public v1::Records::Service {
   }
 
   Status PutRecordsStream(
-      grpc::ServerContext*,
+      grpc::ServerContext* context,
       grpc::ServerReaderWriter<v1::PutRecordsResponse, v1::PutRecordsRequest>*
           stream) override {
     {
       absl::MutexLock lock(&fake_.mu_);
       if (Status s = fake_.Enter("PutRecordsStream"); !s.ok()) return s;
+      if (!fake_.is_release_04_)
+        context->AddInitialMetadata(kEncodedRecordsKey, "1");
     }
+    stream->SendInitialMetadata();
     v1::PutRecordsRequest request;
     for (int number = 0; stream->Read(&request); ++number) {
       v1::PutRecordsResponse response;
@@ -128,6 +134,7 @@ class FakeTrireme::RecordsService : public v1::Records::Service {
                              : std::min(in->limit(), fake_.records_per_page_);
     const size_t to = std::min(shard->records.size(), from + limit);
     fake_.CopyRecords(*shard, from, to, out->mutable_records());
+    if (in->accepts_blocks() && in->limit() % 10'000 == 0) UseBlocks(out);
     // Tests have their own clocks, and no put is in flight at any of them.
     if (in->with_log_time()) out->mutable_log_time()->set_seconds(1LL << 36);
     out->set_millis_behind_latest(to < shard->records.size() ? 1 : 0);
@@ -160,14 +167,31 @@ class FakeTrireme::RecordsService : public v1::Records::Service {
       const Next what = TakeEvent(*in, first, next, event);
       if (what == Next::kGone) return NotFound("Shard " + in->shard_id());
       if (what == Next::kWait) continue;
+      const bool has_records = !event.records().empty();
+      if (in->accepts_blocks()) {
+        absl::MutexLock lock(&fake_.mu_);
+        UseBlocks(&event);
+      }
       if (!writer->Write(event)) return Status::OK;
       if (what == Next::kEnd) return Status::OK;
-      if (!event.records().empty() && --events_left == 0) return PlannedEnd();
+      if (has_records && --events_left == 0) return PlannedEnd();
     }
     return Status::CANCELLED;
   }
 
  private:
+  // Responses take both forms in turn, as a node's can.
+  template <typename Response>
+  void UseBlocks(Response* response) ABSL_EXCLUSIVE_LOCKS_REQUIRED(fake_.mu_) {
+    const bool corrupts = fake_.fault_ == Fault::kCorruptBlock;
+    if (response->records().empty()) return;
+    if (!corrupts && ++responses_with_records_ % 2 == 0) return;
+    for (const v1::Record& record : response->records())
+      *response->add_blocks() = BlockOfRecord(record);
+    response->clear_records();
+    if (corrupts) response->mutable_blocks()->rbegin()->set_record_count(2);
+  }
+
   Status PlannedEnd() {
     absl::MutexLock lock(&fake_.mu_);
     return fake_.taken_over_
@@ -220,6 +244,7 @@ class FakeTrireme::RecordsService : public v1::Records::Service {
   }
 
   FakeTrireme& fake_;
+  int responses_with_records_ ABSL_GUARDED_BY(fake_.mu_) = 0;
 };
 
 std::unique_ptr<grpc::Service> FakeTrireme::MakeRecords() {

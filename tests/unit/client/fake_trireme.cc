@@ -12,6 +12,10 @@
 #include "client/hash_key.h"
 #include "google/rpc/error_details.pb.h"
 #include "proto/call_metadata.h"
+#include "proto/common/check.h"
+#include "proto/common/records/batch_compression.h"
+#include "proto/common/records/plain_record.h"
+#include "proto/common/records/record_headers.h"
 #include "tests/unit/client/fake_answers.h"
 
 namespace trireme::testing {
@@ -24,6 +28,35 @@ using grpc::StatusCode;
 client::HashKey HashKeyAt(double share) {
   return share >= 1 ? absl::Uint128Max()
                     : static_cast<client::HashKey>(std::ldexp(share, 128));
+}
+
+// Adds an entry for each record of the batch, and returns their number.
+int AddEntries(const v1::RecordBatch& batch, v1::PutRecordsRequest& to) {
+  std::string encoded = batch.encoded_records();
+  if (batch.compression() == v1::COMPRESSION_ZSTD)
+    CHECK(ExpandBatch(batch.encoded_records(), &encoded).ok(), "a bad frame");
+  absl::string_view keys = batch.partition_keys();
+  absl::string_view data = batch.data();
+  for (int i = 0; i < batch.data_bytes_size(); ++i) {
+    AppendPlainRecord({keys.substr(0, batch.partition_key_bytes(i)),
+                       data.substr(0, batch.data_bytes(i))},
+                      &encoded);
+    keys.remove_prefix(batch.partition_key_bytes(i));
+    data.remove_prefix(batch.data_bytes(i));
+  }
+  int count = 0;
+  absl::string_view rest = encoded;
+  for (PlainRecord record; TakePlainRecord(&rest, &record); ++count) {
+    v1::PutRecordsEntry& entry = *to.add_records();
+    entry.set_partition_key(std::string(record.partition_key));
+    entry.set_data(std::string(record.data));
+    DecodeHeaders(record.headers, entry.mutable_headers());
+    if (batch.numbers_size() > 0) entry.set_number(batch.numbers(count));
+  }
+  CHECK(rest.empty() && count == batch.data_bytes_size() +
+                                     static_cast<int>(batch.record_count()),
+        "a malformed batch");
+  return count;
 }
 
 }  // namespace
@@ -287,37 +320,26 @@ void FakeTrireme::AddShard(Stream& stream, double from, double to) {
       FakeSequenceNumber(0));
 }
 
-// With an entry for each record of its batches.
-v1::PutRecordsRequest FakeTrireme::Unbatched(v1::PutRecordsRequest request) {
-  for (const v1::RecordBatch& batch : request.batches()) {
-    size_t key = 0;
-    size_t data = 0;
-    for (int i = 0; i < batch.data_bytes_size(); ++i) {
-      v1::PutRecordsEntry& entry = *request.add_records();
-      entry.set_partition_key(
-          batch.partition_keys().substr(key, batch.partition_key_bytes(i)));
-      entry.set_data(batch.data().substr(data, batch.data_bytes(i)));
-      if (batch.numbers_size() > 0) entry.set_number(batch.numbers(i));
-      key += batch.partition_key_bytes(i);
-      data += batch.data_bytes(i);
-    }
-  }
-  request.clear_batches();
-  return request;
-}
-
 Status FakeTrireme::PutBatched(const v1::PutRecordsRequest& request,
                                v1::PutRecordsResponse* response) {
+  v1::PutRecordsRequest entries = request;
+  std::vector<int> counts;
+  for (const v1::RecordBatch& batch : request.batches()) {
+    if (is_release_04_ && batch.data_bytes().empty())
+      return Status(StatusCode::INVALID_ARGUMENT, "a batch is empty");
+    if (batch.compression() == v1::COMPRESSION_ZSTD) ++compressed_batches_;
+    counts.push_back(AddEntries(batch, entries));
+  }
   v1::PutRecordsResponse all;
-  if (Status put = PutAll(Unbatched(request), &all); !put.ok()) return put;
+  if (Status put = PutAll(entries, &all); !put.ok()) return put;
   int at = 0;
   for (; at < request.records_size(); ++at) {
     *response->add_records() = all.records(at);
   }
-  for (const v1::RecordBatch& batch : request.batches()) {
-    batched_records_ += batch.data_bytes_size();
+  for (const int count : counts) {
+    batched_records_ += count;
     v1::RecordBatchResult& results = *response->add_batches();
-    for (int i = 0; i < batch.data_bytes_size(); ++i) {
+    for (int i = 0; i < count; ++i) {
       *results.add_records() = all.records(at++);
     }
   }
@@ -339,6 +361,10 @@ Status FakeTrireme::PutAll(const v1::PutRecordsRequest& request,
         entry.data().size() > record_bytes_max_) {
       return TypedError(StatusCode::INVALID_ARGUMENT, "ValidationException",
                         "a record is malformed");
+    }
+    if (rejects_headers_ && !entry.headers().empty()) {
+      return TypedError(StatusCode::FAILED_PRECONDITION,
+                        "ResourceInUseException", "upgrade all nodes");
     }
   }
   // As the server does, all records of a key in a request share their fate.
@@ -398,6 +424,7 @@ void FakeTrireme::PutOne(Stream& stream, const v1::PutRecordsEntry& entry,
   *record.mutable_approximate_arrival_timestamp() = TimestampNow();
   record.set_partition_key(entry.partition_key());
   record.set_data(entry.data());
+  *record.mutable_headers() = entry.headers();
   result->set_shard_id(open[index]->description.shard_id());
   result->set_sequence_number(record.sequence_number());
 }

@@ -68,6 +68,20 @@ class FakeTrireme {
     absl::MutexLock lock(&mu_);
     checks_shard_ids_ = false;
   }
+  // It does not announce encoded records, rejects them, and drops headers.
+  void ActAsRelease04() {
+    absl::MutexLock lock(&mu_);
+    is_release_04_ = true;
+  }
+  // As a node does until all others are upgraded too.
+  void RejectHeaders() {
+    absl::MutexLock lock(&mu_);
+    rejects_headers_ = true;
+  }
+  int compressed_batches() const {
+    absl::MutexLock lock(&mu_);
+    return compressed_batches_;
+  }
   // Of records that came in batches.
   int batched_records() const {
     absl::MutexLock lock(&mu_);
@@ -83,8 +97,9 @@ class FakeTrireme {
   }
   // Subscriptions send nothing, not even heartbeats, while set.
   void SetSilent(bool silent);
-  // Readers get records twice, never, or in pairs the wrong way round.
-  enum class Fault { kNone, kDuplicate, kLose, kSwap };
+  // Readers get records twice, never, or in pairs the wrong way round, or in
+  // blocks with a wrong count.
+  enum class Fault { kNone, kDuplicate, kLose, kSwap, kCorruptBlock };
   void SetReadFault(Fault fault);
 
   void ExpireIterators();
@@ -196,7 +211,6 @@ class FakeTrireme {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void AddShard(Stream& stream, double from, double to)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  static v1::PutRecordsRequest Unbatched(v1::PutRecordsRequest request);
   grpc::Status PutBatched(const v1::PutRecordsRequest& request,
                           v1::PutRecordsResponse* response)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -238,6 +252,9 @@ class FakeTrireme {
   bool ignores_hash_keys_ ABSL_GUARDED_BY(mu_) = false;
   bool holding_put_streams_ ABSL_GUARDED_BY(mu_) = false;
   bool checks_shard_ids_ ABSL_GUARDED_BY(mu_) = true;
+  bool is_release_04_ ABSL_GUARDED_BY(mu_) = false;
+  bool rejects_headers_ ABSL_GUARDED_BY(mu_) = false;
+  int compressed_batches_ ABSL_GUARDED_BY(mu_) = 0;
   int batched_records_ ABSL_GUARDED_BY(mu_) = 0;
   bool ending_put_streams_ ABSL_GUARDED_BY(mu_) = false;
   int events_per_subscription_ ABSL_GUARDED_BY(mu_) = 1 << 30;

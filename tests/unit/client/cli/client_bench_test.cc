@@ -11,7 +11,7 @@
 #include "client/cli/output/exit_code.h"
 #include "client/cli/output/format.h"
 #include "client/cli/output/latency.h"
-#include "client/internal/format/compression.h"
+#include "proto/common/records/batch_compression.h"
 #include "tests/unit/client/fake_trireme.h"
 
 namespace trireme::cli {
@@ -31,10 +31,11 @@ TEST(SampleRecordsTest, EventsCompressThreeToFiveTimesAndRandomBytesNever) {
   const auto ratio = [](SampleKind kind, size_t bytes) {
     const SampleRecords samples(kind, bytes);
     const absl::string_view batch = samples.all().substr(0, 128 << 10);
-    const auto frame = client::Compressor(1).Compress(batch);
-    if (!frame.has_value()) return 1.0;
+    std::string room;
+    const absl::string_view frame = Compressor().Compress(batch, &room);
+    if (frame.empty()) return 1.0;
     return static_cast<double>(batch.size()) /
-           static_cast<double>(frame->size());
+           static_cast<double>(frame.size());
   };
   for (const size_t bytes : {100, 1'024}) {
     EXPECT_GT(ratio(SampleKind::kJson, bytes), 3) << bytes;

@@ -29,6 +29,7 @@ namespace {
 
 constexpr int kSimulatedKeys = 23;
 constexpr int kSimulatedRecords = 6'000;
+constexpr int kRecordsPerHeader = 50;
 constexpr int kRecordsBetweenChanges = 750;
 
 // The numbers of each key's records.
@@ -149,6 +150,9 @@ class ClientSimulationTest : public ::testing::TestWithParam<uint32_t> {
       if (i % kRecordsBetweenChanges == kRecordsBetweenChanges / 2) change();
       const int key = i % kSimulatedKeys;
       client::ProducerRecord record{absl::StrCat("key", key), absl::StrCat(i)};
+      // Large enough for batches to be compressed.
+      if (GetParam() % 2 == 1) record.data.resize(1'000, ' ');
+      if (i % kRecordsPerHeader == 0) record.headers = {{"n", absl::StrCat(i)}};
       if (has_hash_keys && key % 2 == 0) {
         record.explicit_hash_key =
             client::HashKeyText(absl::Uint128Max() / kSimulatedKeys * key);
@@ -203,8 +207,14 @@ class ClientSimulationTest : public ::testing::TestWithParam<uint32_t> {
       }
     }
     KeyLogs logs;
-    for (const client::UserRecord& record : records)
-      logs[record.partition_key].push_back(std::stoi(record.data));
+    for (const client::UserRecord& record : records) {
+      const int number = std::stoi(record.data);
+      logs[record.partition_key].push_back(number);
+      std::vector<client::Header> headers;
+      if (number % kRecordsPerHeader == 0)
+        headers = {{"n", absl::StrCat(number)}};
+      EXPECT_TRUE(record.headers == headers) << number;
+    }
     return logs;
   }
 

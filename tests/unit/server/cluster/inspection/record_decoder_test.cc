@@ -9,6 +9,7 @@
 #include "google/protobuf/any.pb.h"
 #include "google/protobuf/wrappers.pb.h"
 #include "server/schemas/schema_registry.h"
+#include "tests/unit/client/marked_frame.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 
 namespace trireme {
@@ -55,7 +56,7 @@ TEST_F(RecordDecoderTest, PlainDataIsLeftAlone) {
 
 TEST_F(RecordDecoderTest, DamagedCompressionIsReported) {
   const std::string text(1000, 'x');
-  const std::string frame = client::Compressor(1).Compress(text).value_or("");
+  const std::string frame = MarkedFrame(text);
   EXPECT_EQ(Decode(frame).bytes, text);
   EXPECT_THAT(Decode(frame).encodings, ElementsAre("zstd"));
   const DecodedData cut = Decode(frame.substr(0, frame.size() - 1));

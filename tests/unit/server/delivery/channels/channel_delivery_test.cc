@@ -7,6 +7,7 @@
 #include "client/internal/format/compression.h"
 #include "gmock/gmock.h"
 #include "server/cluster/inspection/inspection.h"
+#include "tests/unit/client/marked_frame.h"
 #include "tests/unit/server/delivery/channels/delivery_fixture.h"
 
 namespace trireme {
@@ -208,13 +209,12 @@ TEST_F(ChannelDeliveryTest, OnlyAProducersFramesAreUnpackedForBytes) {
   Start();
   client::Aggregate aggregate;
   for (const char c : {'a', 'b'}) aggregate.Add({"k", std::string(100, c)});
-  client::Compressor zstd(1);
   // One raw block with the byte 'c'.
   const std::string own_frame("\x28\xB5\x2F\xFD\x20\x01\x09\0\0c", 10);
   ASSERT_EQ(client::Decompress(own_frame).value_or(""), "c");
-  Put(zstd.Compress(aggregate.Encode()).value_or(""));
+  Put(MarkedFrame(aggregate.Encode()));
   Put(own_frame);
-  Put(zstd.Compress(std::string(100, 'd')).value_or(""));
+  Put(MarkedFrame(std::string(100, 'd')));
   StepAfter(absl::Seconds(5));
   EXPECT_EQ(Delivered(), std::string(100, 'a') + std::string(100, 'b') +
                              own_frame + std::string(100, 'd'));
@@ -247,10 +247,9 @@ TEST_F(ChannelDeliveryTest, AnExpandingRecordWaitsForItsMemoryOrIsRejected) {
     return text;
   };
   const std::string fits = text_of(10U << 20);
-  client::Compressor zstd(1);
   Put("first");
-  Put(zstd.Compress(fits).value_or(""));
-  Put(zstd.Compress(text_of(17U << 20)).value_or(""));
+  Put(MarkedFrame(fits));
+  Put(MarkedFrame(text_of(17U << 20)));
   Put("last");
   {
     const MemoryBudget::Share others(&memory_, {100U << 20});

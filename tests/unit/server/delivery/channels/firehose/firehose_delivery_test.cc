@@ -13,6 +13,7 @@
 #include "nlohmann/json.hpp"
 #include "proto/common/processes/function_pool.h"
 #include "storage/objects/curl_connection.h"
+#include "tests/unit/client/marked_frame.h"
 #include "tests/unit/server/delivery/channels/delivery_fixture.h"
 
 namespace trireme {
@@ -258,7 +259,7 @@ TEST_F(FirehoseDeliveryTest, ARedeliveryUnpacksWhatWasTooLargeBefore) {
   std::string text;
   while (text.size() < 17U << 20)
     absl::StrAppend(&text, text.size(), std::string(500, 'a'));
-  Put(client::Compressor(1).Compress(text).value_or(""));
+  Put(MarkedFrame(text));
   StepAfter(absl::Seconds(1));
   EXPECT_EQ(Redeliver().rejected_records(), 1U);
 
