@@ -16,6 +16,7 @@
 #include "client/cli/app.h"
 #include "client/cli/output/exit_code.h"
 #include "client/cli/output/standard_output.h"
+#include "client/cli/session/standard_input.h"
 
 #if GRPC_CPP_VERSION_MINOR >= 65
 #include "absl/log/initialize.h"
@@ -77,6 +78,7 @@ class SignalThread {
 
 int Main(int argc, char** argv) {
   StandardOutput output;
+  StandardInput input;
 #if GRPC_CPP_VERSION_MINOR >= 65
   absl::InitializeLog();  // Until then, gRPC prints more than its errors.
 #endif

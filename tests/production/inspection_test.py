@@ -43,7 +43,7 @@ class InspectionTest(ProductionTest):
         tail = reader.rpc("Inspection/SearchRecords", stream_name=stream, now=True)
         self.add_cell()
         new = events(400, 400)
-        self.root.text("put", stream, "--aggregate", "--compress", stdin="\n".join(new))
+        self.root.text("put", stream, "--aggregate", stdin="\n".join(new))
         self.move_shard(stream, 0, 9)
         self.root.rpc(
             "Streams/UpdateShardCount", stream_name=stream, target_shard_count=80

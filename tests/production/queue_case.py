@@ -39,6 +39,6 @@ class QueueCase(ProductionTest):
         return wait_for(f"a backlog of {waiting} in the metrics", find)
 
     def put_aggregated(self, stream, lines):
-        options = ("--aggregate", "--compress", "--lines", "-")
+        options = ("--aggregate", "--lines", "-")
         self.root.text("put", stream, *options, stdin="\n".join(lines))
         return lines

@@ -38,7 +38,6 @@ class RecordsTest(ProductionTest):
             "--lines",
             "-",
             "--aggregate",
-            "--compress",
             stdin="\n".join(packed),
         )
         lines += ["single", *packed]

@@ -54,8 +54,10 @@ void BenchWriters::PutBatches() {
   while (const std::optional<Turn> turn = NextTurn()) {
     const absl::Status accepted = producer.Put(
         {tally_.KeyFor(turn->due), std::string(samples_[turn->number])},
-        [this, due = turn->due](const absl::StatusOr<client::PutOutcome>& put) {
-          put.ok() ? tally_.OnAcknowledged(due)
+        // A Duration would make it too large to go without an allocation.
+        [this, due_ns = absl::ToInt64Nanoseconds(turn->due)](
+            const absl::StatusOr<client::PutOutcome>& put) {
+          put.ok() ? tally_.OnAcknowledged(absl::Nanoseconds(due_ns))
                    : tally_.OnFailure(put.status());
         });
     if (!accepted.ok()) tally_.OnFailure(accepted);

@@ -34,11 +34,13 @@ std::string Progress::Bar(uint64_t done, uint64_t total, size_t width) {
   return bar;
 }
 
+bool Progress::IsDue() const {
+  return (console_.err_is_terminal || lines_) && absl::Now() >= next_draw_;
+}
+
 void Progress::Update(uint64_t done, const std::string& note) {
-  if (!console_.err_is_terminal && !lines_) return;
-  const absl::Time now = absl::Now();
-  if (now < next_draw_) return;
-  next_draw_ = now + (console_.err_is_terminal ? kRedraw : kLine);
+  if (!IsDue()) return;
+  next_draw_ = absl::Now() + (console_.err_is_terminal ? kRedraw : kLine);
   Draw(done, note);
 }
 

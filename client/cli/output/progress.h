@@ -22,6 +22,8 @@ class Progress {
   // Finish.
   ~Progress();
 
+  // Whether Update would draw now.
+  bool IsDue() const;
   // Cheap: draws at most ten times a second.
   void Update(uint64_t done, const std::string& note);
   // Takes the bar away; leaves lines.

@@ -1,7 +1,6 @@
 // trireme put: one record, or a record for each line or CSV row of the input.
 #include <unistd.h>
 
-#include <cstdio>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
@@ -27,6 +26,7 @@
 #include "client/cli/session/open_file.h"
 #include "client/error.h"
 #include "client/producer.h"
+#include "proto/common/records/record_headers.h"
 #include "proto/common/text/utf8.h"
 #include "proto/common/text/whole_file.h"
 
@@ -60,6 +60,11 @@ int PutOne(Session& session, const PutOptions& options) {
     request.set_data(*data);
   }
   request.set_explicit_hash_key(options.hash_key);
+  for (const client::Header& header : options.headers) {
+    v1::RecordHeader& added = *request.add_headers();
+    added.set_name(header.name);
+    added.set_value(header.value);
+  }
   request.set_dry_run(options.dry_run);
   const auto response = (*client)->PutRecord(request);
   if (client::Reason(response.status()) == kDryRunSucceeded) {
@@ -168,17 +173,10 @@ class InputPut {
  private:
   // Ctrl-C or a read error may have cut off what was rejected.
   int Reject(const absl::Status& why) {
-    if (session_.interrupt().cancelled() || HasReadError())
+    if (session_.interrupt().cancelled() || in_.bad())
       return session_.Fail(absl::DataLossError("cannot read the input"));
     return session_.FailUsage(
         absl::StrCat("nothing was written: ", why.message()));
-  }
-
-  // std::cin reports an error as the end of the input. Ctrl-C causes one too.
-  bool HasReadError() const {
-    return in_.bad() ||
-           (&in_ == &std::cin && in_.eof() && std::ferror(stdin) != 0 &&
-            !session_.interrupt().cancelled());
   }
 
   template <typename Input>
@@ -192,39 +190,45 @@ class InputPut {
     settings.ordered = !options_.unordered;
     settings.waits_while_progressing = true;
     if (options_.aggregate) settings.aggregation.emplace();
-    if (options_.compress) settings.compression.emplace();
+    if (!options_.compress) settings.compression.reset();
     client::Producer producer(client, settings);
     uint64_t line = 0;
     while (!session_.interrupt().cancelled() && !tally_.ends()) {
       std::optional<InputRecord> next = input.Next();
       // What Ctrl-C or a read error cut off is no line.
-      if (!next || HasReadError() || session_.interrupt().cancelled()) break;
+      if (!next || in_.bad() || session_.interrupt().cancelled()) break;
       line = next->position.line;
-      Send(producer, *std::move(next));
+      Send(producer, *next);
       // The bar would overwrite what the user types.
-      if (is_typed_) continue;
+      if (is_typed_ || !progress_.IsDue()) continue;
       progress_.Update(bytes_read_, FormatCount(tally_.written()) + " written");
     }
-    if (HasReadError()) {
-      tally_.Add({line + 1}, 0,
+    if (in_.bad()) {
+      tally_.Add({line + 1},
                  absl::DataLossError("cannot read the rest of the input"));
     }
     producer.Close();
     progress_.Finish();
-    return tally_.Report(absl::Now() - start);
+    return tally_.Report(absl::Now() - start,
+                         producer.metrics().user_records_data_put);
   }
 
-  void Send(client::Producer& producer, InputRecord next) {
-    const InputPosition position = next.position;
-    if (!next.record.ok()) return tally_.Add(position, 0, next.record.status());
-    const uint64_t bytes = next.record->data.size();
+  void Send(client::Producer& producer, InputRecord& next) {
+    if (!next.record.ok())
+      return tally_.Add(next.position, next.record.status());
+    if (!options_.headers.empty()) next.record->headers = options_.headers;
     const absl::Status accepted =
-        producer.Put(*std::move(next.record),
-                     [this, position, bytes](
-                         const absl::StatusOr<client::PutOutcome>& outcome) {
-                       tally_.Add(position, bytes, outcome);
-                     });
-    if (!accepted.ok()) tally_.Add(position, bytes, accepted);
+        producer.Put(*std::move(next.record), CallbackFor(next.position));
+    if (!accepted.ok()) tally_.Add(next.position, accepted);
+  }
+
+  // A callback with more than two words costs an allocation.
+  client::PutCallback CallbackFor(InputPosition position) {
+    if (position.row != 0 && position.row != position.line)
+      return [this, position](const auto& put) { tally_.Add(position, put); };
+    return [this, line = position.line](const auto& put) {
+      tally_.Add({line}, put);
+    };
   }
 
   // Set at construction.
@@ -328,8 +332,8 @@ Records read from the input are retried and written exactly once within one run
 A record whose retries end without a response is counted as unknown: it may have
 been written. Ctrl-C stops the command and prints the counts so far.
 
-To read what --aggregate or --compress wrote, use `get --deaggregate` or
-`tail --deaggregate`.
+To read what --aggregate wrote, use `get --deaggregate` or `tail --deaggregate`.
+Records with headers are not aggregated.
 
 Examples:
   trireme put orders --key customer-7 --data '{"total": 12}'
@@ -337,7 +341,8 @@ Examples:
   trireme put orders --lines orders.jsonl --key-json customer.id
   trireme put orders --json export.json --key-json customer.id
   trireme put orders --csv orders.csv --key-column customer --as-json
-  trireme put access --lines /var/log/access.log --key-field 1 --compress
+  trireme put access --lines /var/log/access.log --key-field 1
+  trireme put orders --lines orders.jsonl --header source=import
   journalctl -f | trireme put journal --key "$HOSTNAME"
 )";
 
@@ -461,6 +466,37 @@ void AddPutKeyOptions(CLI::App& put, const PutInputOptions& input,
       ->type_name("NUMBER");
 }
 
+std::vector<client::Header> ParseHeaders(
+    const std::vector<std::string>& texts) {
+  std::vector<client::Header> headers;
+  std::string encoded;
+  absl::Status status;
+  for (const std::string& text : texts) {
+    const size_t equals = text.find('=');
+    if (equals == std::string::npos) {
+      throw CLI::ValidationError(
+          "--header", absl::StrCat("must be NAME=VALUE, not '", text, "'"));
+    }
+    headers.push_back({text.substr(0, equals), text.substr(equals + 1)});
+    status.Update(
+        AddHeader({headers.back().name, headers.back().value}, &encoded));
+  }
+  status.Update(CheckHeaders(encoded));
+  if (status.ok()) return headers;
+  throw CLI::ValidationError("--header", std::string(status.message()));
+}
+
+void AddPutHeaderOption(CLI::App& put, PutOptions& options) {
+  put.add_option_function<std::vector<std::string>>(
+         "--header",
+         [&options](const std::vector<std::string>& texts) {
+           options.headers = ParseHeaders(texts);
+         },
+         "Add this header to every record. Repeat the option for several")
+      ->type_name("NAME=VALUE")
+      ->allow_extra_args(false);
+}
+
 void AddPutDeliveryOptions(CLI::App& put, const PutInputOptions& input,
                            PutOptions& options) {
   put.add_flag("--aggregate", options.aggregate,
@@ -468,8 +504,9 @@ void AddPutDeliveryOptions(CLI::App& put, const PutInputOptions& input,
                "the format of the Kinesis Producer Library")
       ->excludes(input.data, input.data_file)
       ->excludes("--no-key");
-  put.add_flag("--compress", options.compress,
-               "Compress the data with zstd if that makes it smaller")
+  put.add_flag("--compress,!--no-compress", options.compress,
+               "Send batches compressed with zstd, which is the default. "
+               "Readers get the records unchanged")
       ->excludes(input.data, input.data_file);
   put.add_option("--delivery", options.delivery,
                  "Delivery guarantee. If a response is lost, exactly-once and "
@@ -495,6 +532,7 @@ void AddPutCommand(CLI::App& app, Session& session) {
   put->add_option("STREAM", options->stream, "Name of the stream")->required();
   const PutInputOptions input = AddPutInputOptions(*put, *options);
   AddPutKeyOptions(*put, input, *options);
+  AddPutHeaderOption(*put, *options);
   AddPutDeliveryOptions(*put, input, *options);
   put->callback([&session, options, input] {
     if (input.data->count() + input.data_file->count() > 0)

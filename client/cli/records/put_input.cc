@@ -1,6 +1,7 @@
 #include "client/cli/records/put_input.h"
 
 #include <algorithm>
+#include <cstring>
 #include <set>
 #include <span>
 
@@ -11,7 +12,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "client/cli/output/format.h"
 #include "client/cli/output/json_text.h"
@@ -42,11 +42,24 @@ std::string DelimiterOption(char delimiter) {
                            : absl::StrFormat("--delimiter '%c'", delimiter);
 }
 
+bool IsAscii(absl::string_view text) {
+  uint64_t bits = 0;
+  for (uint64_t word = 0; text.size() >= sizeof(word);
+       text.remove_prefix(sizeof(word))) {
+    std::memcpy(&word, text.data(), sizeof(word));
+    bits |= word;
+  }
+  for (const char byte : text) bits |= static_cast<unsigned char>(byte);
+  return (bits & 0x8080808080808080) == 0;
+}
+
 // The first characters of a line, as a key. What is no character, in a line
 // that is not UTF-8, becomes U+FFFD: the key says where lines go, the line
 // itself is written as it is.
 std::string KeyOfWhole(absl::string_view line) {
   constexpr absl::string_view kReplacement = "\xEF\xBF\xBD";
+  const absl::string_view start = line.substr(0, kKeyCharactersMax);
+  if (IsAscii(start)) return std::string(start);
   std::string key;
   size_t copied = 0;
   size_t at = 0;
@@ -81,34 +94,41 @@ std::string KeyOfOptions(const PutOptions& options) {
   return options.random_key ? RandomKey() : options.key;
 }
 
-// `origin` names the place of the key in the input, such as "field 2".
+// `origin` lists the words for the place of the key, such as "field ", 2.
+template <typename... Words>
 absl::StatusOr<std::string> CheckedKey(absl::string_view key,
-                                       absl::string_view origin) {
+                                       const Words&... origin) {
   if (key.empty()) {
     return absl::InvalidArgumentError(absl::StrCat(
-        origin, " is empty, and a partition key needs at least 1 character"));
+        origin...,
+        " is empty, and a partition key needs at least 1 character"));
   }
   if (IsUtf8(key)) return std::string(key);
   return absl::InvalidArgumentError(
-      absl::StrCat("the partition key is not UTF-8: ", origin, " is '",
+      absl::StrCat("the partition key is not UTF-8: ", origin..., " is '",
                    absl::CHexEscape(key), "'; ", kConvertToUtf8));
 }
 
 absl::StatusOr<std::string> KeyOfField(absl::string_view line, int field) {
-  const std::vector<absl::string_view> fields =
-      absl::StrSplit(line, absl::ByAnyChar(" \t\r\f\v"), absl::SkipEmpty());
-  if (fields.size() < static_cast<size_t>(field)) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("--key-field is ", field, ", but the line has ",
-                     Counted(fields.size(), "field")));
+  for (int count = 0;; ++count) {
+    line = absl::StripLeadingAsciiWhitespace(line);
+    if (line.empty()) {
+      return absl::InvalidArgumentError(absl::StrCat("--key-field is ", field,
+                                                     ", but the line has ",
+                                                     Counted(count, "field")));
+    }
+    const auto bytes = static_cast<size_t>(
+        std::ranges::find_if(line, absl::ascii_isspace) - line.begin());
+    if (count + 1 == field)
+      return CheckedKey(line.substr(0, bytes), "field ", field);
+    line.remove_prefix(bytes);
   }
-  return CheckedKey(fields[field - 1], absl::StrCat("field ", field));
 }
 
 absl::StatusOr<std::string> KeyOfJson(absl::string_view line,
                                       const FieldPath& path) {
   CLIENT_ASSIGN_OR_RETURN(const std::string key, JsonScalarAt(line, path));
-  return CheckedKey(key, absl::StrCat("field '", path.text(), "'"));
+  return CheckedKey(key, "field '", path.text(), "'");
 }
 
 // Whether the line closes the object that it begins with, and has no second
@@ -149,8 +169,14 @@ InputRecord UnreadableInput(InputPosition position,
 }  // namespace
 
 std::string RandomKey() {
-  thread_local absl::BitGen random;
-  return absl::StrFormat("%016x", absl::Uniform<uint64_t>(random));
+  thread_local absl::InsecureBitGen random;
+  std::string key(16, '0');
+  uint64_t bits = random();
+  for (char& digit : key) {
+    digit = "0123456789abcdef"[bits % 16];
+    bits /= 16;
+  }
+  return key;
 }
 
 absl::Status LineInput::ReadFirstLine() {
@@ -441,9 +467,9 @@ absl::StatusOr<client::ProducerRecord> CsvInput::RecordOf(
   CLIENT_RETURN_IF_ERROR(CheckFieldCount(row));
   std::string key = KeyOfOptions(options_);
   if (key_column_) {
-    CLIENT_ASSIGN_OR_RETURN(
-        key, CheckedKey(row.fields[*key_column_],
-                        absl::StrCat("column '", *options_.key_column, "'")));
+    CLIENT_ASSIGN_OR_RETURN(key,
+                            CheckedKey(row.fields[*key_column_], "column '",
+                                       *options_.key_column, "'"));
   }
   return client::ProducerRecord{std::move(key),
                                 options_.as_json ? RowAsJson(row) : row.text,

@@ -6,7 +6,9 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "client/header.h"
 #include "proto/common/text/field_path.h"
 
 namespace trireme::cli {
@@ -38,6 +40,7 @@ struct PutOptions {
   bool random_key = false;
   bool no_key = false;
   std::string hash_key;
+  std::vector<client::Header> headers;  // Of every record.
 
   std::optional<char> delimiter;  // Empty: detected in the header.
   uint64_t header_line = 0;       // 0: the first line that is not blank.
@@ -47,7 +50,7 @@ struct PutOptions {
   std::string delivery;  // A key of kDeliveries, or empty.
   bool dry_run = false;
   bool aggregate = false;
-  bool compress = false;
+  bool compress = true;
   bool unordered = false;
 };
 

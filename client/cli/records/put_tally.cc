@@ -14,13 +14,14 @@ constexpr uint64_t kFailuresShown = 5;
 
 }  // namespace
 
-void PutTally::Add(InputPosition position, uint64_t bytes,
+void PutTally::Add(InputPosition position,
                    const absl::StatusOr<client::PutOutcome>& outcome) {
   absl::MutexLock lock(&mu_);
   if (outcome.ok()) {
     ++written_;
-    bytes_ += bytes;
-    ++by_shard_[outcome->shard_id];
+    if (last_shard_ == nullptr || last_shard_->first != outcome->shard_id)
+      last_shard_ = &*by_shard_.try_emplace(outcome->shard_id).first;
+    ++last_shard_->second;
     return;
   }
   if (absl::IsCancelled(outcome.status())) {
@@ -50,22 +51,17 @@ void PutTally::LeaveOut(uint64_t count, absl::string_view kind, bool at_end) {
   left_out_at_end_ = at_end;
 }
 
-bool PutTally::ends() const {
-  absl::MutexLock lock(&mu_);
-  return ends_;
-}
-
 uint64_t PutTally::written() const {
   absl::MutexLock lock(&mu_);
   return written_;
 }
 
-int PutTally::Report(absl::Duration took) const {
+int PutTally::Report(absl::Duration took, uint64_t bytes) const {
   absl::MutexLock lock(&mu_);
   if (session_.json()) {
-    PrintJson(took);
+    PrintJson(took, bytes);
   } else {
-    PrintTable(took);
+    PrintTable(took, bytes);
   }
   if (left_out_ > 0) {
     console_.err << "trireme: skipped " << Counted(left_out_, left_out_kind_)
@@ -94,26 +90,26 @@ int PutTally::ExitCodeOfFailure() const {
   return session_.Fail(first_failure_);
 }
 
-void PutTally::PrintJson(absl::Duration took) const {
+void PutTally::PrintJson(absl::Duration took, uint64_t bytes) const {
   Json json{{"Written", written_}, {"Failed", failed_},
             {"Unknown", unknown_}, {"NotSent", not_sent_},
-            {"Bytes", bytes_},     {"Seconds", absl::ToDoubleSeconds(took)}};
+            {"Bytes", bytes},      {"Seconds", absl::ToDoubleSeconds(took)}};
   json["RecordsByShard"] = by_shard_;
   console_.out << Dump(json, true) << "\n";
 }
 
-void PutTally::PrintTable(absl::Duration took) const {
+void PutTally::PrintTable(absl::Duration took, uint64_t bytes) const {
   Table table({{"SHARD"}, {"RECORDS", Align::kRight}});
   for (const auto& [shard, records] : by_shard_) {
     table.AddRow({shard, FormatCount(records)});
   }
   table.Print(console_.out, console_.out_is_terminal);
   const double seconds = std::max(absl::ToDoubleSeconds(took), 1e-6);
-  console_.out << Counted(written_, "record") << " (" << FormatBytes(bytes_)
+  console_.out << Counted(written_, "record") << " (" << FormatBytes(bytes)
                << ") written in " << DurationText(took) << ": "
                << FormatCount(static_cast<uint64_t>(written_ / seconds))
                << " records/s, "
-               << FormatMegabytes(static_cast<double>(bytes_) / seconds)
+               << FormatMegabytes(static_cast<double>(bytes) / seconds)
                << "/s; " << FormatCount(failed_) << " failed";
   if (unknown_ > 0) {
     console_.out << ", " << FormatCount(unknown_) << " unknown";

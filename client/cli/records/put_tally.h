@@ -3,9 +3,11 @@
 #ifndef TRIREME_CLIENT_CLI_RECORDS_PUT_TALLY_H_
 #define TRIREME_CLIENT_CLI_RECORDS_PUT_TALLY_H_
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -31,24 +33,27 @@ class PutTally {
   PutTally(Session& session, absl::string_view unit)
       : session_(session), console_(session.console()), unit_(unit) {}
 
-  void Add(InputPosition position, uint64_t bytes,
+  void Add(InputPosition position,
            const absl::StatusOr<client::PutOutcome>& outcome);
   // Notes what was skipped, by default at the end of the input. `kind` is a
   // literal, such as "blank line".
   void LeaveOut(uint64_t count, absl::string_view kind, bool at_end = true);
 
   // Whether no line to come can be written.
-  bool ends() const;
+  bool ends() const { return ends_; }
   uint64_t written() const;
 
-  // After the last Add. Returns the exit code.
-  int Report(absl::Duration took) const;
+  // After the last Add. `bytes` is the data that was written. Returns the exit
+  // code.
+  int Report(absl::Duration took, uint64_t bytes) const;
 
  private:
   // The exit code for what failed as a whole.
   int ExitCodeOfFailure() const ABSL_SHARED_LOCKS_REQUIRED(mu_);
-  void PrintJson(absl::Duration took) const ABSL_SHARED_LOCKS_REQUIRED(mu_);
-  void PrintTable(absl::Duration took) const ABSL_SHARED_LOCKS_REQUIRED(mu_);
+  void PrintJson(absl::Duration took, uint64_t bytes) const
+      ABSL_SHARED_LOCKS_REQUIRED(mu_);
+  void PrintTable(absl::Duration took, uint64_t bytes) const
+      ABSL_SHARED_LOCKS_REQUIRED(mu_);
 
   // Set at construction.
   Session& session_;
@@ -64,10 +69,12 @@ class PutTally {
   uint64_t left_out_ ABSL_GUARDED_BY(mu_) = 0;
   absl::string_view left_out_kind_ ABSL_GUARDED_BY(mu_);
   bool left_out_at_end_ ABSL_GUARDED_BY(mu_) = true;
-  uint64_t bytes_ ABSL_GUARDED_BY(mu_) = 0;
   std::map<std::string, uint64_t> by_shard_ ABSL_GUARDED_BY(mu_);
+  // Outcomes come in batches of one shard.
+  std::pair<const std::string, uint64_t>* last_shard_ ABSL_GUARDED_BY(mu_) =
+      nullptr;
   absl::Status first_failure_ ABSL_GUARDED_BY(mu_);
-  bool ends_ ABSL_GUARDED_BY(mu_) = false;
+  std::atomic<bool> ends_ = false;
 };
 
 }  // namespace trireme::cli

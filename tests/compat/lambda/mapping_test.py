@@ -175,12 +175,13 @@ class BatchTest(RemoteTest):
         self.expect_no_more()
 
     def test_compressed_records_are_decompressed(self):
-        text = "order " * 1000
-        self.root.text("put", self.stream, "--compress", "--key", "ann", stdin=text)
-        (stored,) = self.root.lines("get", self.stream)
-        self.assertLess(len(stored["Data"]), 1000)
+        # 200 times "c", as a producer of release 0.4 compressed it.
+        frame = base64.b64encode(bytes.fromhex("28b52ffd20c800000043060063")).decode()
+        self.root.aws(
+            "kinesis:PutRecord", StreamName=self.stream, PartitionKey="k", Data=frame
+        )
         self.start({})
-        self.expect([text]).respond()
+        self.expect(["c" * 200]).respond()
 
     def test_a_zstd_frame_of_the_user_stays_unless_the_worker_decompresses(self):
         # One raw block with the byte "c".

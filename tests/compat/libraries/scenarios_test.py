@@ -262,7 +262,7 @@ class GroupsTest(DriverTest):
         self.root.text("stream create", stream, "--shards", 1, "--wait")
         pairs = [("k", f"record-{number}") for number in range(1_000)]
         lines = "".join(f"{data}\n" for _, data in pairs)
-        flags = "--key", "k", "--aggregate", "--compress"
+        flags = "--key", "k", "--aggregate"
         self.root.text("put", stream, *flags, stdin=lines)
         self.assertLess(len(self.root.lines("get", stream)), 10)
         for limit in (300, 1, 699):
@@ -270,8 +270,12 @@ class GroupsTest(DriverTest):
 
         self.root.text("put", stream, "--key", "k", "--data", "trimmed")
         self.root.text("stream trim", stream, "--before", "now")
-        pairs.append(("k", "z" * 5_000))
-        self.root.text("put", stream, "--key", "k", "--compress", stdin=pairs[-1][1])
+        pairs.append(("k", "c" * 200))
+        # As a producer of release 0.4 compressed it.
+        frame = "KLUv/SDIAAAAQwYAYw=="
+        self.root.aws(
+            "kinesis:PutRecord", StreamName=stream, PartitionKey="k", Data=frame
+        )
         self.finish(*self.start_workers(stream, limit=1).values())
         for name in DRIVERS:
             self.assertEqual(pairs_in(self.file(name)), pairs, name)

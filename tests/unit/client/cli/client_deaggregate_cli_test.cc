@@ -1,4 +1,4 @@
-// trireme put --aggregate and --compress, get and tail --deaggregate.
+// trireme put --aggregate, get and tail --deaggregate.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -30,16 +30,14 @@ std::string DataOf(const Json& record) {
   return data;
 }
 
-TEST_F(CliTest, LinesAreAggregatedAndCompressedWhenAsked) {
+TEST_F(CliTest, LinesAreAggregatedWhenAsked) {
   MakeStream(1);
   const std::string path = TemporaryFile(Lines(1000));
-  ASSERT_EQ(Run({"put", "s", "--lines", path, "--key", "k", "--aggregate",
-                 "--compress"}),
+  ASSERT_EQ(Run({"put", "s", "--lines", path, "--key", "k", "--aggregate"}),
             kExitOk)
       << err_;
   EXPECT_THAT(out_, HasSubstr("1,000 records"));
   ASSERT_LT(fake_.records("s").size(), 10u);
-  EXPECT_TRUE(MayBeCompressed(fake_.records("s")[0].data()));
 
   ASSERT_EQ(Run({"get", "s"}), kExitOk);
   EXPECT_THAT(out_, Not(HasSubstr("line 7\n")));

@@ -268,5 +268,38 @@ TEST_F(CliTest, LinesThatCtrlCLeftUnansweredMayBeWritten) {
   EXPECT_THAT(out_, HasSubstr("; 0 failed, 1 unknown\n"));
 }
 
+TEST_F(CliTest, EveryRecordOfAPutGetsTheHeaders) {
+  MakeStream(1);
+  ASSERT_EQ(
+      Run({"put", "--header", "a=1=2,3", "--header", "a=", "s"}, "x\ny\n"),
+      kExitOk)
+      << err_;
+  ASSERT_EQ(Run({"put", "s", "--key", "k", "--data", "z", "--header", "a=1=2,3",
+                 "--header", "a="}),
+            kExitOk);
+  ASSERT_EQ(fake_.records("s").size(), 3U);
+  for (const v1::Record& record : fake_.records("s")) {
+    ASSERT_EQ(record.headers_size(), 2);
+    EXPECT_EQ(record.headers(0).value(), "1=2,3");
+    EXPECT_EQ(record.headers(1).name(), "a");
+    EXPECT_EQ(record.headers(1).value(), "");
+  }
+  EXPECT_EQ(Run({"put", "s", "--header", "a"}, "x\n"), kExitUsage);
+  EXPECT_THAT(err_, HasSubstr("must be NAME=VALUE"));
+  EXPECT_EQ(Run({"put", "s", "--header", "=v"}, "x\n"), kExitUsage);
+  EXPECT_THAT(err_, HasSubstr("1 to 256"));
+}
+
+TEST_F(CliTest, PutCompressesUnlessItIsToldNotTo) {
+  MakeStream(1);
+  const std::string line(9'000, 'x');
+  ASSERT_EQ(Run({"put", "s", "--no-compress"}, line), kExitOk);
+  EXPECT_EQ(fake_.compressed_batches(), 0);
+  ASSERT_EQ(Run({"put", "s"}, line), kExitOk);
+  ASSERT_EQ(Run({"put", "s", "--compress"}, line), kExitOk);
+  EXPECT_EQ(fake_.compressed_batches(), 2);
+  EXPECT_EQ(fake_.records("s").at(2).data(), line);
+}
+
 }  // namespace
 }  // namespace trireme::cli
