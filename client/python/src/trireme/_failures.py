@@ -10,7 +10,9 @@ import contextvars
 import itertools
 import threading
 import weakref
+from asyncio import _get_running_loop
 from collections.abc import Iterable
+from threading import get_ident
 from typing import Any
 
 from trireme._errors import DeliveryError, Error
@@ -26,8 +28,8 @@ class Caller:
 
     def __init__(self, inherited: "Caller | None") -> None:
         self.tick = next(_ticks)
-        self.thread = threading.get_ident()
-        loop = asyncio._get_running_loop()
+        self.thread = get_ident()
+        loop = _get_running_loop()
         task = loop and asyncio.current_task(loop)
         self.loop = loop if task else None
         owner: _Owner = task or threading.current_thread()
@@ -37,15 +39,18 @@ class Caller:
 
 
 _caller = contextvars.ContextVar[Caller | None]("trireme_caller", default=None)
+_inherited_caller = _caller.get
 
 
 def current_caller() -> Caller:
-    caller = _caller.get()
-    if caller is not None and caller.thread == threading.get_ident():
+    """Each put calls it."""
+    caller = _inherited_caller()
+    if caller is not None and caller.thread == get_ident():
         # With a loop, Python 3.11 makes a system call to find it.
-        loop = caller.loop or asyncio._get_running_loop()
-        task = loop and asyncio.current_task(loop)
-        if task is (caller.owner() if caller.loop else None):
+        loop = caller.loop or _get_running_loop()
+        if loop is None:
+            return caller
+        if asyncio.current_task(loop) is (caller.owner() if caller.loop else None):
             return caller
     _caller.set(caller := Caller(caller))
     return caller

@@ -5,7 +5,7 @@ import contextlib
 from collections.abc import Mapping
 
 from trireme._connection import Connection
-from trireme._records import ALL_HASH_KEYS, unpack
+from trireme._records import ALL_HASH_KEYS, Unpacker
 from trireme._subscription import Position, resume_at, subscribe
 from trireme.v1 import consumer_groups_pb2 as pb
 
@@ -94,12 +94,11 @@ class Peers:
         if stored.kind != pb.ShardPosition.SEQUENCE_NUMBER:
             return False
         done = Position(int(stored.sequence_number), stored.sub_sequence_number)
+        start, shard_id = resume_at(done), row.shard_id
         events = subscribe(
-            self._connection, self._stream, row.shard_id, resume_at(done)
+            self._connection, self._stream, shard_id, start, accepts_blocks=False
         )
         async with contextlib.aclosing(events):
-            records = unpack(await anext(events), row.shard_id, ALL_HASH_KEYS, False)
-        return any(
-            (int(one.sequence_number), one.sub_sequence_number) > done
-            for one in records
-        )
+            event = await anext(events)
+        pages = Unpacker(decompress_all=False).pages_of(event, shard_id, ALL_HASH_KEYS)
+        return any(page and Position.of(page[-1]) > done for page in pages)

@@ -6,36 +6,39 @@ wave's seal. Only the library's loop seals, takes and finishes waves.
 """
 
 import collections
-import contextlib
 import copy
 import itertools
+import math
 import operator
 import secrets
-import time
 import weakref
-from collections.abc import Callable, Generator
+from collections.abc import Callable, Generator, Sequence
+from time import monotonic
 from typing import Any, NamedTuple
 
 from trireme import _exit
+from trireme._encoding import PREFIX, bytes_of, has_headers, sequence_number_at
 from trireme._errors import ClosedError, Error, invalid, log
 from trireme._failures import Caller, Failure, Failures, current_caller
 from trireme._fork import Origin
 from trireme._latch import Latch
 
 _WAVE_BYTES_MAX = 8 << 20
-_WAVE_RECORDS_MAX = 8_000
 _RECORD_BYTES_MAX = 10 << 20
 _RECORD_OVERHEAD_BYTES = 256
 _KEY_CHARACTERS_MAX = 256
-_SEQUENCE_STEP = 1 << 80
-_DATA_TYPES = (bytes, str, bytearray, memoryview)
+_SAFE_DATA_BYTES = _RECORD_BYTES_MAX - _KEY_CHARACTERS_MAX
+# A put adds its encoded record, its route and its caller to a wave's inbox. One object
+# for all three would keep the garbage collector busy.
+_FIELDS = 3
+_SEAL = (None,) * _FIELDS
 
-# The data, the key, the hash key, the size and the caller's tick. The garbage collector
-# ignores a tuple of plain values.
-Message = tuple[bytes, str, int | None, int, int]
-_SEAL: Message = b"", "", None, 0, 0
-# The shard, a sequence number, and how many records later this one was stored.
-Stored = tuple[str, str, int]
+Route = bytes | int  # A key, or a hash key.
+# Numbers of records that were stored one after the other, their shard, and the first
+# one's sequence number.
+Run = tuple[Sequence[int], str, str]
+_pack_prefix = PREFIX.pack
+_size_of = operator.attrgetter("size")
 
 
 class PutResult(NamedTuple):
@@ -44,38 +47,72 @@ class PutResult(NamedTuple):
 
 
 class Wave:
-    """The records that were put while the sender was busy with earlier ones."""
+    """The records that were put while the sender was busy with earlier ones.
+
+    A record's place is its index in the order of the puts. The records are numbered in
+    the order of their shards, and then of their places.
+    """
 
     def __init__(self, seconds: float, origin: Origin) -> None:
-        self.open_until = time.monotonic() + seconds  # Its timeout counts from then.
-        self.origin = origin
-        self.inbox: list[Message] = []
-        self.callers: dict[int, Caller] = {}
+        self.open_until = monotonic() + seconds  # Its timeout counts from then.
         self.size = 0  # An estimate, for the puts.
+        # Within these limits, a put needs no other checks of the wave or the buffer.
+        self.checked_size = 0
+        self.checked_until = -math.inf
+        self.origin = origin
+        self.inbox: list[Any] = []
+        self.has_hash_keys = False
+        self.has_headers = False
         self.is_announced = False  # To the sender.
         self.is_sealed = False
-        self.messages: list[Message] = []  # Those before the seal.
-        # By the place in `messages`.
-        self.results: dict[int, Stored] = {}
-        self.errors: dict[int, Error] = {}
-        self.failures: dict[int, Failure] = {}
+        # Those before the seal, by their places.
+        self.records: list[bytes] = []
+        self.shards: list[int] = []
+        self.routes: list[Route] = []  # With hash keys, the batcher sorts it by number.
+        self.first_number = 0
+        self.runs: list[Run] = []
+        self.errors: dict[int, Error] = {}  # By number.
+        self.failures: dict[int, tuple[Error, Failure]] = {}  # By place.
         self.done = Latch()
+        self._results: dict[int, tuple[str, str, int]] | None = None
+
+    def is_open(self, size_max: int) -> bool:
+        has_space = self.size < size_max
+        return has_space and not self.is_sealed and monotonic() < self.open_until
 
     def seal(self) -> None:
         if not self.is_sealed:
             self.is_sealed = True
-            self.inbox.append(_SEAL)
-            self.messages = self.inbox[: self.inbox.index(_SEAL)]
+            end = len(self.inbox)
+            self.inbox += _SEAL
+            end = self.inbox.index(None, end)
+            self.records = self.inbox[0:end:_FIELDS]
+            self.routes = self.inbox[1:end:_FIELDS]
+
+    def places(self) -> list[int]:
+        """In the order of the records' numbers."""
+        return sorted(range(len(self.shards)), key=self.shards.__getitem__)
+
+    def result_at(self, place: int) -> PutResult:
+        """Most programs never ask, so only the first call matches runs to places."""
+        if self._results is None:
+            places = self.places()
+            self._results = {
+                places[number - self.first_number]: (shard_id, first, distance)
+                for numbers, shard_id, first in self.runs
+                for distance, number in enumerate(numbers)
+            }
+        shard_id, first, distance = self._results[place]
+        return PutResult(shard_id, sequence_number_at(first, distance))
 
 
 class Delivery:
     """The outcome of one put. Call `result`, or await it."""
 
-    __slots__ = ("_place", "_wave")
-
-    def __init__(self, wave: Wave, place: int) -> None:
-        self._wave = wave
-        self._place = place
+    # `PutBuffer.add` sets them, which takes less time than a constructor.
+    __slots__ = ("_index", "_wave")
+    _index: int  # In the wave's inbox.
+    _wave: Wave
 
     def done(self) -> bool:
         if not self._wave.done.is_set:
@@ -86,12 +123,13 @@ class Delivery:
         """Raises the record's `Error`, or `TimeoutError` if it is not done in time."""
         if not (self.done() or self._wave.done.wait(timeout)):
             raise TimeoutError("the record has no outcome yet")
-        if error := self._wave.errors.get(self._place):
-            self._wave.failures[self._place].is_seen = True
+        place = self._index // _FIELDS
+        if place in self._wave.failures:
+            error, failure = self._wave.failures[place]
+            failure.is_seen = True
             # Each raise would add to a shared traceback.
             raise _exit.failing_if_ignored(copy.copy(error))
-        shard_id, first, distance = self._wave.results[self._place]
-        return PutResult(shard_id, str(int(first) + distance * _SEQUENCE_STEP))
+        return self._wave.result_at(place)
 
     def __await__(self) -> Generator[Any, None, PutResult]:
         if not self.done():
@@ -99,24 +137,7 @@ class Delivery:
         return self.result()
 
 
-def _check(data: bytes | str, key: str, hash_key: int | None, caller: int) -> Message:
-    if not isinstance(key, str):
-        raise TypeError(f"the key must be a str, not {type(key).__name__}")
-    if not 0 < len(key) <= _KEY_CHARACTERS_MAX:
-        raise invalid(f"the key has {len(key)} characters; it must have 1 to 256")
-    if hash_key is not None and not 0 <= operator.index(hash_key) < 1 << 128:
-        raise invalid(f"the hash key is {hash_key}; it must be 0 to 2**128 - 1")
-    if not isinstance(data, _DATA_TYPES):
-        raise TypeError(f"the data must be bytes or a str, not {type(data).__name__}")
-    try:
-        if type(data) is not bytes:
-            data = data.encode() if isinstance(data, str) else bytes(data)
-        size = len(data) + len(key.encode())
-    except UnicodeEncodeError as error:
-        raise invalid(f"the key or the data is not valid text: {error}") from None
-    if size > _RECORD_BYTES_MAX:
-        raise invalid(f"the record has {size} bytes; the limit is {_RECORD_BYTES_MAX}")
-    return data, key, hash_key, size + _RECORD_OVERHEAD_BYTES, caller
+_NO_WAVE = Wave(0, Origin())
 
 
 class PutBuffer:
@@ -133,65 +154,116 @@ class PutBuffer:
         self._wake = wake
         self._made_up_keys = itertools.count(secrets.randbits(48))
         self._waves = collections.deque[Wave]()
-        self._added_bytes = 0
+        self._has_had_hash_keys = False
+        self._has_had_headers = False
 
         # Only the loop changes the rest.
-        self._finished_bytes = 0
         self._taken = 0  # Of the oldest waves.
         self._is_closed = False
 
     # --- any thread ---
 
     def add(
-        self, data: bytes | str, key: str | None, hash_key: int | None
+        self,
+        data: bytes | str,
+        key: str | None,
+        hash_key: int | None,
+        headers: list[bytes] | None,
     ) -> Delivery | Latch:
-        """If it is full, it returns what to wait for before the next attempt."""
-        now = time.monotonic()
-        if now >= self._origin.checked_until:
-            self._origin.check()
-        if key is None:
-            key = str(next(self._made_up_keys))
+        """If it is full, it returns what to wait for before the next attempt.
+
+        It takes about half of a producer's CPU time, so the usual put avoids calls.
+        """
+        route: Route
+        if (
+            type(data) is bytes
+            and type(key) is str
+            and hash_key is None
+            and headers is None
+            and key.isascii()
+            and 0 < (key_size := len(key)) <= _KEY_CHARACTERS_MAX
+            and (data_size := len(data)) < _SAFE_DATA_BYTES
+        ):
+            route = key_bytes = key.encode()
+            record = _pack_prefix(key_size, 0, 0, data_size) + key_bytes + data
+        else:
+            record, route = self._encode(data, key, hash_key, headers)
+        size = len(record) + _RECORD_OVERHEAD_BYTES
         caller = current_caller()
-        message = _check(data, key, hash_key, caller.tick)
-        size = message[3]
-        used = self._added_bytes - self._finished_bytes
-        if used > 0 and used + size > self._bytes_max and not self._is_closed:
-            with contextlib.suppress(IndexError):
-                return self._waves[0].done
-        caller.has_put = True
         while True:
-            wave = self._open_wave(now)
-            if self._is_closed:  # Otherwise `close` finds this wave.
-                error = ClosedError("Cancelled", "the producer is closed")
-                _exit.fail_if_exiting(error)
-                raise error
-            wave.callers[caller.tick] = caller
+            try:
+                wave = self._waves[-1]
+            except IndexError:
+                wave = _NO_WAVE
+            if wave.size + size > wave.checked_size or monotonic() > wave.checked_until:
+                if isinstance(found := self._wave_for(size), Latch):
+                    return found
+                wave = found
+            caller.has_put = True
             inbox = wave.inbox
-            place = len(inbox)
-            inbox.append(message)
-            while inbox[place] is not message:
-                place += 1
-            if not (wave.is_sealed and _SEAL in inbox[:place]):
+            index = len(inbox)
+            inbox += (record, route, caller)
+            while inbox[index] is not record:
+                index += _FIELDS
+            if not (wave.is_sealed and None in inbox[:index:_FIELDS]):
                 break
+            wave.checked_size = 0
+        wave.size += size
         if not wave.is_announced:
             self._wake()
             wave.is_announced = True
-        wave.size += size
-        self._added_bytes += size
-        return Delivery(wave, place)
+        delivery = Delivery()
+        delivery._wave, delivery._index = wave, index
+        return delivery
 
-    def _open_wave(self, now: float) -> Wave:
-        try:
-            wave = self._waves[-1]
-            is_open = not wave.is_sealed and now < wave.open_until
-            has_space = wave.size < self._wave_bytes_max
-            if is_open and has_space and len(wave.inbox) < _WAVE_RECORDS_MAX:
-                return wave
-        except IndexError:
-            pass
-        wave = Wave(self._wave_seconds, self._origin)
-        if not self._is_closed:
-            self._waves.append(wave)
+    def _encode(
+        self,
+        data: bytes | str,
+        key: str | None,
+        hash_key: int | None,
+        headers: list[bytes] | None,
+    ) -> tuple[bytes, Route]:
+        if key is None:
+            key = str(next(self._made_up_keys))
+        elif not isinstance(key, str):
+            raise TypeError(f"the key must be a str, not {type(key).__name__}")
+        elif not 0 < len(key) <= _KEY_CHARACTERS_MAX:
+            raise invalid(f"the key has {len(key)} characters; it must have 1 to 256")
+        route: Route
+        route = key_bytes = bytes_of(key, "the key")
+        if hash_key is not None:
+            if not 0 <= (route := operator.index(hash_key)) < 1 << 128:
+                raise invalid(f"the hash key is {route}; it must be 0 to 2**128 - 1")
+            self._has_had_hash_keys = True
+        body, header_count = bytes_of(data, "the data"), 0
+        if headers:
+            body, header_count = b"".join([*headers, body]), len(headers)
+            self._has_had_headers = True
+        if (size := len(key_bytes) + len(body)) > _RECORD_BYTES_MAX:
+            raise invalid(
+                f"the record has {size} bytes; the limit is {_RECORD_BYTES_MAX}"
+            )
+        prefix = _pack_prefix(len(key_bytes), 0, header_count, len(body))
+        return prefix + key_bytes + body, route
+
+    def _wave_for(self, size: int) -> Wave | Latch:
+        self._origin.check()
+        waves = self._waves.copy()
+        free = self._bytes_max - sum(map(_size_of, waves))
+        if size > free and free < self._bytes_max and not self._is_closed:
+            return waves[0].done
+        if waves and waves[-1].is_open(self._wave_bytes_max):
+            wave = waves[-1]
+        else:
+            wave = Wave(self._wave_seconds, self._origin)
+            if not self._is_closed:
+                self._waves.append(wave)
+        if self._is_closed:  # Otherwise `close` finds this wave, and seals it.
+            error = ClosedError("Cancelled", "the producer is closed")
+            _exit.fail_if_exiting(error)
+            raise error
+        wave.checked_size = min(wave.size + free, self._wave_bytes_max)
+        wave.checked_until = self._origin.checked_until
         return wave
 
     def last_wave(self) -> Wave | None:
@@ -205,26 +277,28 @@ class PutBuffer:
             return None
         wave = self._waves[self._taken]
         wave.seal()
+        wave.has_hash_keys = self._has_had_hash_keys and int in map(type, wave.routes)
+        wave.has_headers = self._has_had_headers and any(map(has_headers, wave.records))
         self._taken += 1
         return wave
 
     def finish_oldest(self) -> None:
         wave = self._waves.popleft()
         self._taken -= 1
-        messages = wave.inbox[: wave.inbox.index(_SEAL)]
-        self._finished_bytes += sum(map(operator.itemgetter(3), messages))
-        failures: dict[int, Failure] = {}
-        for place, error in wave.errors.items():
-            if (caller := messages[place][4]) not in failures:
-                failures[caller] = Failure(weakref.ref(wave.callers[caller]), error)
+        failures: dict[Caller, Failure] = {}
+        places = wave.places() if wave.errors else []
+        for number, error in wave.errors.items():
+            place = places[number - wave.first_number]
+            if (caller := wave.inbox[place * _FIELDS + 2]) not in failures:
+                failures[caller] = Failure(weakref.ref(caller), error)
             failures[caller].count += 1
-            wave.failures[place] = failures[caller]
-        if messages:
+            wave.failures[place] = error, failures[caller]
+        if wave.records:
             self.failures.add_wave(list(failures.values()))
         if wave.errors:
             count, first = len(wave.errors), next(iter(wave.errors.values()))
             log.error("%d of the records for %s failed: %s", count, self._stream, first)
-        wave.inbox, wave.callers = [_SEAL], {}
+        wave.inbox, wave.records, wave.routes = list(_SEAL), [], []
         wave.done.set()
 
     async def wait(self, timeout: float | None) -> bool:

@@ -1,14 +1,15 @@
 """Passes the records of many shards from the library's loop to one iterating user.
 
-Each shard has at most one page that is waiting or being processed. A record counts as
-processed once the user asks for the next.
+Each shard has at most one event that is waiting or being processed. The user's thread
+unpacks it into pages of records. A record counts as processed once the user asks for
+the next.
 """
 
 import asyncio
+import bisect
 import collections
 import contextlib
 import functools
-import itertools
 import math
 import time
 from collections.abc import AsyncGenerator, Callable, Coroutine, Iterator, Mapping
@@ -16,20 +17,23 @@ from typing import Any, TypedDict
 
 from trireme import _loop
 from trireme._connection import Connection
+from trireme._encoding import DecompressionError
 from trireme._errors import ClosedError, Error, UnavailableError, invalid, log
-from trireme._records import WHOLE_RECORD, Record, unpack
+from trireme._records import WHOLE_RECORD, Record, Unpacker
 from trireme._subscription import (
     Position,
     Start,
     after,
+    at_arrival_of,
+    has_records,
     position_of,
     resume_at,
     subscribe,
 )
 from trireme.v1 import records_pb2 as pb
 
-_BATCH_BYTES_MAX = 4 << 20
 _CHECK_SECONDS = 0.05
+_QUICK_SECONDS = 100e-6  # A fork takes much longer.
 _SKIP_WARNING = (
     "skipping records that have expired, were trimmed or were lost in a restore"
 )
@@ -42,16 +46,25 @@ class ReaderOptions(TypedDict, total=False):
     decompress_all: bool
 
 
-def lease_clock() -> float:
-    """It also counts the time for which the machine is suspended, on Linux."""
-    boot_time = getattr(time, "CLOCK_BOOTTIME", None)
-    return time.monotonic() if boot_time is None else time.clock_gettime(boot_time)
+# It also counts the time for which the machine is suspended, on Linux.
+lease_clock: Callable[[], float] = time.monotonic
+if boot_time := getattr(time, "CLOCK_BOOTTIME", None):
+    lease_clock = functools.partial(time.clock_gettime, boot_time)
 
 
 def seconds_of(name: str, value: object) -> float:
     if isinstance(value, bool) or not isinstance(value, int | float) or not value >= 0:
         raise invalid(f"{name} is {value!r}; use a number of seconds, or leave it out")
     return value
+
+
+class Page:
+    """Only the user's thread changes it."""
+
+    def __init__(self, records: list[Record]) -> None:
+        self.records = records
+        self.taken = 0  # The user has got so many.
+        self.processed = 0
 
 
 class Shard:
@@ -65,23 +78,48 @@ class Shard:
         self.id = shard_id
         self.hash_keys = hash_keys
         self.start = start
-        self.done = done
+        self._done = done  # Before the page.
         self.is_revoked = False  # The user gets no more of its records.
-        self.page: Iterator[Record] | None = None  # The rest of the last event.
-        self.returned: list[Record] = []  # They come before those of the page.
-        self.is_idle = asyncio.Event()  # No page is waiting or being processed.
+        self.page = Page([])
+        self.pages: Iterator[list[Record]] | None = None  # The rest of the last event.
+        self.unreadable: DecompressionError | None = None  # That event.
+        self.is_idle = asyncio.Event()  # No event is waiting or being processed.
         self.is_idle.set()
         self.has_begun = False
         # Where the last event has ended, if it is processed and had caught up.
         self.tip: pb.StartingPosition | None = None
         self.error: Error | None = None  # Since the last event.
 
+    @property
+    def done(self) -> Position | None:
+        page = self.page
+        if processed := page.processed:
+            return Position.of(page.records[processed - 1])
+        return self._done
+
+    @done.setter
+    def done(self, done: Position | None) -> None:
+        """It replaces the page."""
+        self._done = done
+        self.page = Page([])
+
+    def turn_page(self) -> bool:
+        """For the user's thread. It leaves out the records that are processed."""
+        self.done = done = self.done
+        try:
+            records = next(self.pages, None) if self.pages else None
+        except DecompressionError as error:
+            records, self.unreadable = None, error
+        if records is None:
+            self.pages = None
+            return False
+        if done and records and Position.of(records[0]) <= done:
+            del records[: bisect.bisect(records, done, key=Position.of)]
+        self.page = Page(records)
+        return True
+
     def note_error(self, error: Error) -> None:
         self.tip, self.error = None, error
-
-
-def _is_after(record: Record, done: Position) -> bool:
-    return (int(record.sequence_number), record.sub_sequence_number) > done
 
 
 class Reader:
@@ -95,7 +133,7 @@ class Reader:
             "idle_timeout", options.get("idle_timeout", math.inf)
         )
         self._on_expired = options.get("on_records_expired")
-        self._decompress_all = options.get("decompress_all", False)
+        self._unpacker = Unpacker(options.get("decompress_all", False))
         self._valid_until = math.inf  # By lease_clock.
         self._is_stopped = False
         self._failure: BaseException | None = None
@@ -110,10 +148,25 @@ class Reader:
 
         # The user's own.
         self._held: Shard | None = None
-        self._current: list[Record] = []  # Of the held shard.
+        self._page = Page([])  # Of the held shard.
+        self._quick_until = -math.inf  # By lease_clock.
         self._idle_since: float | None = None
 
     # --- the user's thread ---
+
+    def take_quickly(self) -> Record | None:
+        """Returns the next record of the page, or None if that needs `take`.
+
+        The checks before a `take`, such as for a fork, stay valid for a moment.
+        """
+        page, shard = self._page, self._held
+        taken = page.taken
+        if taken == len(page.records) or lease_clock() >= self._quick_until:
+            return None
+        if self._is_stopped or self._failure or not shard or shard.is_revoked:
+            return None
+        page.processed, page.taken = taken, taken + 1
+        return page.records[taken]
 
     def take(self, count: int) -> list[Record] | None:
         """Returns records of one shard. After None, call `wait`."""
@@ -130,43 +183,39 @@ class Reader:
                     item()
                     continue
                 self._held = item
-            try:
-                if batch := self._take_from(self._held, count):
-                    self._current = batch.copy()
-                    self._idle_since = None
-                    return batch
-            except BaseException:
-                # Records have left the page, so the next ones would follow a gap.
-                self._failure = ClosedError("Cancelled", "reading was interrupted")
-                raise
+            if batch := self._take_from(self._held, count):
+                self._idle_since = None
+                now = lease_clock()
+                self._quick_until = min(now + _QUICK_SECONDS, self._valid_until)
+                return batch
             _loop.post(self._held.is_idle.set)
-            self._held = None
+            self._held, self._page = None, Page([])
         return None
 
     def _take_from(self, shard: Shard, count: int) -> list[Record]:
-        if not self.may_process(shard):
-            return []
-        batch, shard.returned = shard.returned[:count], shard.returned[count:]
-        if batch:
-            return batch
-        size = 0
-        for record in shard.page or ():
-            batch.append(record)
-            size += len(record.data)
-            if len(batch) >= count or size >= _BATCH_BYTES_MAX:
-                break
-        if not batch:
-            shard.page = None
-        return batch
+        while self.may_process(shard):
+            page = self._page = shard.page
+            if batch := page.records[page.taken : page.taken + count]:
+                page.taken += len(batch)
+                return batch
+            try:
+                if not shard.turn_page():
+                    break
+            except BaseException as error:
+                # Records may have left the event, so the next ones would follow a gap.
+                interrupted = ClosedError("Cancelled", "reading was interrupted")
+                self._failure = error if isinstance(error, Error) else interrupted
+                raise
+        return []
 
     def may_process(self, shard: Shard) -> bool:
         return not shard.is_revoked and lease_clock() < self._valid_until
 
     def finish_current(self) -> Shard | None:
-        if not (self._held and self._current):
+        page = self._page
+        if page.processed == page.taken:
             return None
-        last, self._current = self._current[-1], []
-        self._held.done = Position(int(last.sequence_number), last.sub_sequence_number)
+        page.processed = page.taken
         return self._held
 
     def begin_loop(self) -> None:
@@ -236,7 +285,7 @@ class Reader:
         async with contextlib.aclosing(self._subscribe(shard, tip)) as events:
             event = await anext(events)
         is_open = event.continuation_sequence_number
-        if event.records or event.millis_behind_latest or not is_open:
+        if has_records(event) or event.millis_behind_latest or not is_open:
             shard.tip = None  # The shard's next event prompts the next probe.
         return shard.tip is not None
 
@@ -288,47 +337,63 @@ class Reader:
             shard.is_idle.set()
 
     def _subscribe(
-        self, shard: Shard, start: pb.StartingPosition
+        self, shard: Shard, start: pb.StartingPosition, accepts_blocks: bool = True
     ) -> AsyncGenerator[pb.SubscribeToShardEvent, None]:
+        connection, on_retry = self._connection, shard.note_error
         return subscribe(
-            self._connection, self._stream, shard.id, start, shard.note_error
+            connection, self._stream, shard.id, start, on_retry, accepts_blocks
         )
 
     async def _read(self, shard: Shard) -> list[pb.ChildShard]:
         """Returns the shard's children once the user has processed all of it."""
         start = resume_at(shard.done) if shard.done else shard.start
+        is_latest = start.type == pb.LATEST
         events = self._subscribe(shard, start)
-        children: list[pb.ChildShard] = []
-        async with contextlib.aclosing(events):
-            async for event in events:
-                shard.tip = shard.error = None
-                is_anchor = start.type == pb.LATEST and not shard.done
-                if is_anchor and event.records:
-                    shard.start = pb.StartingPosition(
-                        type=pb.AT_TIMESTAMP,
-                        timestamp=event.records[0].approximate_arrival_timestamp,
-                    )
-                shard.has_begun = True
-                if event.skipped_expired_records:
-                    self._report_skip(shard.id)
-                if event.records:
-                    await self._deliver(shard, event)
-                # Otherwise the next reader would start later, or report the gap again.
-                number = event.continuation_sequence_number
-                if number and (is_anchor or event.skipped_expired_records):
-                    passed = Position(int(number), WHOLE_RECORD)
-                    shard.done = max(passed, shard.done or passed)
-                if number and not event.millis_behind_latest:
-                    shard.tip = after(event)
-                children = list(event.child_shards)
-        return children
+        try:
+            while True:
+                event = await anext(events)
+                shard.tip = shard.error = shard.unreadable = None
+                await self._process_event(shard, event, is_latest and not shard.done)
+                if shard.unreadable:
+                    await events.aclose()
+                    events = self._subscribe_without_blocks(shard, event)
+                elif not event.continuation_sequence_number:
+                    return list(event.child_shards)
+        finally:
+            await events.aclose()
+
+    def _subscribe_without_blocks(
+        self, shard: Shard, event: pb.SubscribeToShardEvent
+    ) -> AsyncGenerator[pb.SubscribeToShardEvent, None]:
+        """A frame that only the node can decompress must not stop readers."""
+        first = event.blocks[0].first_sequence_number
+        cause = f"cannot decompress a block at or after {first}: {shard.unreadable}"
+        self._notify(None, shard.id, f"{cause}; reading again without blocks")
+        start = pb.StartingPosition(type=pb.AT_SEQUENCE_NUMBER, sequence_number=first)
+        return self._subscribe(shard, start, accepts_blocks=False)
+
+    async def _process_event(
+        self, shard: Shard, event: pb.SubscribeToShardEvent, is_anchor: bool
+    ) -> None:
+        if is_anchor and has_records(event):
+            shard.start = at_arrival_of(event)
+        shard.has_begun = True
+        if event.skipped_expired_records:
+            self._report_skip(shard.id)
+        if has_records(event):
+            await self._deliver(shard, event)
+        if shard.unreadable or not (number := event.continuation_sequence_number):
+            return
+        # Otherwise the next reader would start later, or report the gap again.
+        if is_anchor or event.skipped_expired_records:
+            passed = Position(int(number), WHOLE_RECORD)
+            shard.done = max(passed, shard.done or passed)
+        if not event.millis_behind_latest:
+            shard.tip = after(event)
 
     async def _deliver(self, shard: Shard, event: pb.SubscribeToShardEvent) -> None:
-        records = unpack(event, shard.id, shard.hash_keys, self._decompress_all)
-        if done := shard.done:
-            records = itertools.dropwhile(lambda one: not _is_after(one, done), records)
-        shard.page = records
-        while shard.page:
+        shard.pages = self._unpacker.pages_of(event, shard.id, shard.hash_keys)
+        while shard.pages:
             while not self.may_process(shard):
                 self._renewed.clear()
                 await self._renewed.wait()

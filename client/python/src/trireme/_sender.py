@@ -14,40 +14,54 @@ import time
 import uuid
 from typing import Any
 
-import grpc
-
 from trireme import _fork, _loop, _streams
 from trireme._batcher import BATCH_BYTES_MAX, BATCH_RECORDS_MAX, Batcher, layout_of
 from trireme._connection import Connection, Retries
+from trireme._encoding import Compressor
 from trireme._errors import (
     ClosedError,
     Error,
+    InUseError,
+    InvalidArgumentError,
     OutcomeUnknownError,
     invalid,
     is_transient,
     log,
-    unknown,
 )
-from trireme._put_batch import OUT_OF_ORDER, PutBatch
+from trireme._put_batch import OUT_OF_ORDER, LastNumbers, PutBatch, fill_columns
 from trireme._put_buffer import PutBuffer
 from trireme._uplink import Uplink
 from trireme.v1 import records_pb2 as pb
 
 _PUT = "/trireme.v1.Records/PutRecords"
 _RELEASE = "/trireme.v1.Records/ReleaseProducer"
-_IN_FLIGHT_MAX = 16
+# A request's numbers must be less than 65,536 above the oldest.
+_IN_FLIGHT_MAX = 65_536 // BATCH_RECORDS_MAX
+_LAST_NUMBERS_MAX = 2 * 65_536
 _QUIET_SECONDS = 3
 _RELEASE_SECONDS = 2
 _SHARDS_SECONDS = 60
 _STREAM_SECONDS = 300  # Far less than the life of its token.
 
 
+def _prune(last_numbers: LastNumbers, oldest: int) -> None:
+    if len(last_numbers) > _LAST_NUMBERS_MAX:
+        for route in [one for one, last in last_numbers.items() if last < oldest]:
+            del last_numbers[route]
+
+
 class Sender:
     def __init__(
-        self, connection: Connection, stream: str, buffer_bytes: int, timeout: float
+        self,
+        connection: Connection,
+        stream: str,
+        buffer_bytes: int,
+        timeout: float,
+        compression_level: int,
     ) -> None:
         if buffer_bytes <= 0 or timeout <= 0:
             raise invalid("buffer_bytes and delivery_timeout must be greater than 0")
+        self._compressor = Compressor(compression_level)
         self._connection = connection
         self._uplink = Uplink(connection, timeout)
         self._timeout = timeout
@@ -60,6 +74,7 @@ class Sender:
         self._batches = collections.deque[PutBatch]()
         self._in_flight = 0  # On the streaming call; they are the oldest batches.
         self._is_ordered = False  # That call's node has said that it keeps the order.
+        self._takes_headers = False  # The cluster has accepted a request with some.
         self._retries = Retries(f"a put to {stream}")
         self._progress_at = 0.0
         self._last_error: Error | None = None  # Since the last progress.
@@ -120,8 +135,7 @@ class Sender:
         while await self._is_busy.wait():
             with contextlib.suppress(Error):
                 listed = await _streams.list_shards(self._connection, self._stream)
-                if (layout := layout_of(listed)) != self._batcher.layout:
-                    self._batcher.layout = layout
+                self._batcher.use(layout_of(listed))
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(_SHARDS_SECONDS):
                     await self._is_resharded.wait()
@@ -129,27 +143,30 @@ class Sender:
             self._is_busy.clear()
 
     def _forget_layout(self) -> None:
-        self._batcher.layout = None
-        for batch in self._batches:
-            batch.layout = None
+        self._batcher.use(None)
         self._is_resharded.set()
 
     def _remove_settled(self) -> None:
-        while self._batches and not self._batches[0].entries:
+        while self._batches and not self._batches[0].parts:
             batch = self._batches.popleft()
             self._may_release &= not batch.may_be_written
             if batch.ends_wave:
                 self.buffer.finish_oldest()
 
-    def _oldest_number(self) -> int | None:
-        return self._batches[0].entries[0][2] if self._batches else None
-
     def _new_request(self) -> pb.PutRecordsRequest:
-        oldest = self._oldest_number()
+        oldest = self._batches[0].parts[0].numbers[0]
         producer = pb.Producer(
             producer_id=self._id, epoch=1, oldest_number=oldest, is_transient=True
         )
         return pb.PutRecordsRequest(stream_name=self._stream, producer=producer)
+
+    def _compact_request(
+        self, batch: PutBatch, last_numbers: LastNumbers
+    ) -> pb.PutRecordsRequest:
+        request = self._new_request()
+        fill = self._compressor.fill if self._uplink.takes_encoded else fill_columns
+        batch.fill_compactly(request, last_numbers, fill)
+        return request
 
     def _batch_at(self, place: int, *, only_if_full: bool = False) -> PutBatch | None:
         """It counts from the oldest batch."""
@@ -159,9 +176,10 @@ class Sender:
                 return self._batches[place]
             if not (wave := self.buffer.take(only_if_full=only_if_full)):
                 return None
-            if len(wave.messages) > BATCH_RECORDS_MAX or not self._progress_at:
+            batches = self._batcher.cut(wave)
+            if len(batches) > 1 or not (batches[0].is_small() and self._progress_at):
                 self._is_busy.set()
-            self._batches += self._batcher.cut(wave, self._oldest_number())
+            self._batches += batches
 
     async def _run(self) -> None:
         while True:
@@ -173,9 +191,9 @@ class Sender:
                     await self._send_many()
 
     def _settle(self, batch: PutBatch, response: pb.PutRecordsResponse) -> Error | None:
-        before = len(batch.entries)
+        before = batch.count
         error = batch.settle(response)
-        if len(batch.entries) < before:
+        if batch.count < before:
             self._progress_at, self._last_error = time.monotonic(), None
             self._uplink.longest = 0
             self._retries.reset()
@@ -184,6 +202,20 @@ class Sender:
             self._connection.leave()
         self._remove_settled()
         return error
+
+    async def _put(self, batch: PutBatch) -> bytes:
+        """Only a streaming call tells what its node takes, after a round trip."""
+        uplink, has_headers = self._uplink, batch.has_headers()
+        if not has_headers and (batch.is_small() or not batch.layout):
+            batch.fill(request := self._new_request(), {})
+            return await uplink.call(_PUT, request)
+        if batch.layout and uplink.takes_encoded:
+            # A node of release 0.4 rejects encoded records as an empty batch.
+            with contextlib.suppress(InvalidArgumentError):
+                return await uplink.call(_PUT, self._compact_request(batch, {}))
+        return await uplink.put(
+            lambda: self._compact_request(batch, {}).SerializeToString(), has_headers
+        )
 
     async def _send_alone(self, batch: PutBatch) -> bool:
         """Returns whether it has succeeded, and many may be in flight."""
@@ -195,15 +227,20 @@ class Sender:
             was_unknown = batch.may_be_written
             batch.may_be_written = True  # If the producer is closed meanwhile.
             try:
-                data = await self._uplink.call(_PUT, batch.fill(self._new_request()))
-                response = pb.PutRecordsResponse.FromString(data)
+                response = pb.PutRecordsResponse.FromString(await self._put(batch))
                 batch.may_be_written = was_unknown
+                self._takes_headers |= batch.has_headers()
                 if not (error := self._settle(batch, response)):
                     return response.enforces_order
             except Error as failure:
                 error = failure
                 is_unknown = isinstance(error, OutcomeUnknownError)
                 batch.may_be_written = was_unknown or is_unknown
+            if isinstance(error, InUseError) and batch.has_headers():
+                self._takes_headers = False
+                self._batches.popleft()
+                self._batches.extendleft(reversed(batch.give_up_headers(error)))
+                return False
             if is_transient(error):
                 self._last_error = error
                 await self._retries.pause(error, time.monotonic() + left)
@@ -218,13 +255,18 @@ class Sender:
             return None
         batch = self._batch_at(self._in_flight, only_if_full=self._in_flight != 1)
         # A record above its stream's limit would fail the whole call.
-        if not (batch and batch.size <= BATCH_BYTES_MAX and batch.entries):
+        if not (batch and batch.size <= BATCH_BYTES_MAX and batch.parts):
             return None
-        if batch.has_lost_layout():
+        # So would headers, until all nodes are upgraded.
+        takes_headers = self._takes_headers and self._uplink.takes_encoded
+        if not takes_headers and batch.has_headers():
             return None
-        # The compact form keeps the order only among batches of the same layout.
+        # A node rejects a closed shard's records while their predecessor is in flight.
+        if batch.layout and batch.layout is not self._batcher.layout:
+            return None
+        # Predecessors keep the order only among batches of the same form and layout.
         earlier = itertools.islice(self._batches, self._in_flight)
-        if batch.layout and any(one.layout is not batch.layout for one in earlier):
+        if any(one.layout is not batch.layout for one in earlier):
             return None
         return batch
 
@@ -232,7 +274,7 @@ class Sender:
         """Returns once nothing is in flight. After a failure, it sends no more."""
         sent = asyncio.Queue[tuple[PutBatch, bool, int]]()
         ends_at = time.monotonic() + _STREAM_SECONDS
-        last_numbers: dict[str, int] = {}
+        last_numbers: LastNumbers = {}
         failure: Error | None = None
 
         async def write(call: Any) -> None:
@@ -241,25 +283,22 @@ class Sender:
                 if not (batch := self._next_for_stream()):
                     await self._changed.wait()
                     continue
-                request = batch.fill_compactly(self._new_request(), last_numbers)
+                request = self._compact_request(batch, last_numbers)
+                _prune(last_numbers, request.producer.oldest_number)
                 data = request.SerializeToString()
                 sent.put_nowait((batch, batch.may_be_written, len(data)))
                 batch.may_be_written = True
                 self._in_flight += 1
                 await call.write(data)
 
-        async with self._connection.borrow(for_upload=True) as (node, channel):
-            start: Any = channel.stream_stream(_PUT + "Stream")
-            call = start(metadata=self._connection.metadata())
+        async with self._uplink.put_stream() as (node, call):
             writer = asyncio.create_task(write(call))
             try:
                 await asyncio.sleep(0)  # The writer takes its first batch.
                 while not sent.empty():
                     batch, was_unknown, size = sent.get_nowait()
                     async with self._uplink.awaiting(node, size):
-                        data = await call.read()
-                    if data is grpc.aio.EOF:
-                        raise unknown("the node has ended the call")
+                        data = await self._uplink.read(call)
                     batch.may_be_written = was_unknown
                     self._in_flight -= 1
                     response = pb.PutRecordsResponse.FromString(data)

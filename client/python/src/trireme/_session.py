@@ -79,12 +79,14 @@ class Session:
         _fork.resume()
         return work
 
-    def new_sender(self, stream: str, buffer_bytes: int, timeout: float) -> Sender:
+    def new_sender(
+        self, stream: str, buffer_bytes: int, timeout: float, level: int
+    ) -> Sender:
         self.origin.check()
         try:
             if _fork.STARTS_GRPC_EARLY:
                 self.run(_fork.start_early(self.connection))
-            sender = Sender(self.connection, stream, buffer_bytes, timeout)
+            sender = Sender(self.connection, stream, buffer_bytes, timeout, level)
         except RuntimeError as error:  # Python 3.12 starts no thread in an exit hook.
             _exit.fail_if_exiting(error)
             raise

@@ -9,6 +9,7 @@ import grpc
 
 from trireme._connection import Connection, Retries
 from trireme._errors import Error, invalid, is_transient, unknown
+from trireme._records import Record
 from trireme.v1 import records_pb2 as pb
 
 Start = Literal["trim_horizon", "latest"] | datetime.datetime
@@ -20,6 +21,10 @@ class Position(NamedTuple):
 
     sequence_number: int
     sub_sequence_number: int
+
+    @staticmethod
+    def of(record: Record) -> "Position":
+        return Position(int(record.sequence_number), record.sub_sequence_number)
 
 
 def position_of(start: Start) -> pb.StartingPosition:
@@ -48,16 +53,37 @@ def after(event: pb.SubscribeToShardEvent) -> pb.StartingPosition:
     )
 
 
+def has_records(event: pb.SubscribeToShardEvent) -> bool:
+    return bool(event.records or event.blocks)
+
+
+def at_arrival_of(event: pb.SubscribeToShardEvent) -> pb.StartingPosition:
+    """The event must have records."""
+    start = pb.StartingPosition(type=pb.AT_TIMESTAMP)
+    if event.blocks:
+        start.timestamp.FromMilliseconds(event.blocks[0].arrival_ms)
+    else:
+        start.timestamp.CopyFrom(event.records[0].approximate_arrival_timestamp)
+    return start
+
+
 async def subscribe(
     connection: Connection,
     stream: str,
     shard_id: str,
     start: pb.StartingPosition,
     on_retry: Callable[[Error], None] | None = None,
+    accepts_blocks: bool = True,
 ) -> AsyncGenerator[pb.SubscribeToShardEvent, None]:
-    """Ends with the shard, or with an error that a retry cannot fix."""
+    """Ends with the shard, or with an error that a retry cannot fix.
+
+    Without `accepts_blocks`, only the first call that gets an event has no blocks.
+    """
     request = pb.SubscribeToShardRequest(
-        stream_name=stream, shard_id=shard_id, starting_position=start
+        stream_name=stream,
+        shard_id=shard_id,
+        starting_position=start,
+        accepts_blocks=accepts_blocks,
     )
     retries = Retries(f"the subscription to {shard_id} of {stream}")
     while True:
@@ -75,6 +101,7 @@ async def subscribe(
                         if not event.continuation_sequence_number:
                             return
                         request.starting_position.CopyFrom(after(event))
+                        request.accepts_blocks = True
                 finally:
                     call.cancel()
             await retries.pause(unknown("the node has ended the call"))

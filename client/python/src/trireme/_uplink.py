@@ -7,13 +7,16 @@ size, and probes tell a frozen node from a slow link.
 import asyncio
 import contextlib
 import time
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Callable
 from typing import Any
 
 from google.protobuf.message import Message
 
 from trireme._connection import LARGE_BYTES, Connection, without_frames
+from trireme._errors import InUseError, unknown
 
+_PUT_STREAM = "/trireme.v1.Records/PutRecordsStream"
+_ENCODED_HEADER = "trireme-encoded-records"
 _BASE_SECONDS = 10
 # The allowance, in seconds for each byte.
 _FIRST_ALLOWANCE = 64e-6
@@ -31,6 +34,8 @@ class Uplink:
         self._allowance = _FIRST_ALLOWANCE
         # The seconds of the longest large request that did not reach its time limit.
         self.longest = 0.0
+        # What the node of the last streaming call has said. Release 0.4 does not.
+        self.takes_encoded = False
 
     async def call(self, method: str, request: Message) -> bytes:
         return await without_frames(self._call(method, request.SerializeToString()))
@@ -43,6 +48,46 @@ class Uplink:
             async with self.awaiting(node, len(data)):
                 response: bytes = await start(data, metadata=connection.metadata())
         return response
+
+    async def put(self, serialize: Callable[[], bytes], has_headers: bool) -> bytes:
+        """Sends one request, which it makes once `takes_encoded` is certain."""
+        return await without_frames(self._put(serialize, has_headers))
+
+    async def _put(self, serialize: Callable[[], bytes], has_headers: bool) -> bytes:
+        async with self.put_stream() as (node, call):
+            data = serialize() if self.takes_encoded or not has_headers else b""
+            async with self.awaiting(node, len(data)):
+                # If the call has failed, the read raises its error.
+                with contextlib.suppress(asyncio.InvalidStateError):
+                    await (call.write(data) if data else call.done_writing())
+                if data:
+                    return await self.read(call)
+                await call.read()
+        raise InUseError(
+            "ResourceInUseException",
+            "the node runs release 0.4, which cannot store headers; upgrade all nodes, "
+            "or put the record without headers",
+        )
+
+    @contextlib.asynccontextmanager
+    async def put_stream(self) -> AsyncIterator[tuple[int, Any]]:
+        """Yields the node and the call, after its response headers have come."""
+        async with self._connection.borrow(for_upload=True) as (node, channel):
+            start: Any = channel.stream_stream(_PUT_STREAM)
+            call = start(metadata=self._connection.metadata())
+            try:
+                async with self.awaiting(node, 0):
+                    headers = await call.initial_metadata()
+                self.takes_encoded = _ENCODED_HEADER in headers
+                yield node, call
+            finally:
+                call.cancel()
+
+    @staticmethod
+    async def read(call: Any) -> bytes:
+        if not isinstance(data := await call.read(), bytes):
+            raise unknown("the node has ended the call")
+        return data
 
     @contextlib.asynccontextmanager
     async def awaiting(self, node: int, size: int) -> AsyncIterator[None]:

@@ -139,8 +139,7 @@ class Worker(Reader):
 
     def begin_loop(self) -> None:
         # An exception or a break has left the current records unprocessed.
-        if self._held:
-            self._held.returned[:0], self._current = self._current, []
+        self._page.taken = self._page.processed
 
     def holds_current(self) -> bool:
         """For the user's thread."""

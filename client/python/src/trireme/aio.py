@@ -9,6 +9,7 @@ import grpc
 
 from trireme import _streams
 from trireme._config import ClientOptions
+from trireme._encoding import GivenHeaders, encode_headers
 from trireme._errors import BufferFullError
 from trireme._failures import Caller, current_caller
 from trireme._follower import Follower, SubscriberOptions
@@ -39,12 +40,14 @@ class Producer:
         key: str | None = None,
         *,
         hash_key: int | None = None,
+        headers: GivenHeaders | None = None,
         timeout: float | None = None,
     ) -> Delivery:
         """Buffers a record. It waits only while the buffer is full."""
+        encoded = None if headers is None else encode_headers(headers)
         deadline = None if timeout is None else time.monotonic() + timeout
         while True:
-            added = self._sender.buffer.add(data, key, hash_key)
+            added = self._sender.buffer.add(data, key, hash_key, encoded)
             if isinstance(added, Delivery):
                 return added
             left = None if deadline is None else deadline - time.monotonic()
@@ -99,9 +102,13 @@ class _Reader(Generic[_Core]):
         self._core.begin_loop()
         while batch := await self._take(1):
             yield batch[0]
+            while record := self._core.take_quickly():
+                yield record
 
     async def __anext__(self) -> Record:
         """It also marks the previous record as processed."""
+        if record := self._core.take_quickly():
+            return record
         if batch := await self._take(1):
             return batch[0]
         raise StopAsyncIteration
@@ -188,8 +195,11 @@ class Client:
         *,
         buffer_bytes: int = 32 << 20,
         delivery_timeout: float = 120,
+        compression_level: int = 1,
     ) -> Producer:
-        sender = self._session.new_sender(stream, buffer_bytes, delivery_timeout)
+        sender = self._session.new_sender(
+            stream, buffer_bytes, delivery_timeout, compression_level
+        )
         return Producer(self._session, sender)
 
     def consumer(
