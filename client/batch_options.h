@@ -30,7 +30,7 @@ struct BatchOptions {
 
   // Records of a batch, 1..10,000.
   int batch_size = 100;
-  // Keys and data of a batch, 1 byte to 64 MiB. One record may have more.
+  // The size of a batch, 1 byte to 64 MiB. One record may have more.
   uint64_t batch_bytes_max = 6 << 20;
   // A batch that is not full waits so long for more records, 0..300 s.
   absl::Duration batching_window = absl::ZeroDuration();
@@ -58,7 +58,7 @@ struct BatchOptions {
   std::string stream_arn;
   // The time of day; any thread.
   std::function<absl::Time()> now = absl::Now;
-  // What a record counts toward batch_bytes_max. Null: its key and data.
+  // What a record counts toward batch_bytes_max. Null: its bytes().
   std::function<uint64_t(const UserRecord&)> record_bytes;
   // Optional: receives the number of records that the filters have skipped.
   std::function<void(uint64_t records)> on_filtered;

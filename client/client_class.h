@@ -248,6 +248,9 @@ class Client {
                                                     int limit);
   absl::StatusOr<v1::GetRecordsResponse> GetRecords(
       v1::GetRecordsRequest request);
+  // The same, and it reuses the memory of `response`.
+  absl::Status GetRecords(v1::GetRecordsRequest request,
+                          v1::GetRecordsResponse* response);
 
   // --- who may call (access.proto) ---
   // JSON as IAM has it. True: there was no such user.

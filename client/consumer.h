@@ -106,7 +106,7 @@ struct ConsumerOptions {
 struct ShardProgress {
   std::string shard_id;
   uint64_t records = 0;         // User records that Process returned OK for,
-  uint64_t bytes = 0;           // and their keys and data.
+  uint64_t bytes = 0;           // and their keys, data and headers.
   uint64_t process_errors = 0;  // Calls of Process, or OnShardEnd, that failed.
   // The last page's MillisBehindLatest; or, if that is more, how old the first
   // record of those in hand is.
@@ -124,7 +124,7 @@ struct ConsumerMetrics {
   uint64_t leases_lost = 0;  // Without having been handed off.
   // Over all shards: user records that Process returned OK for.
   uint64_t records = 0;
-  uint64_t bytes = 0;  // Of their data and keys.
+  uint64_t bytes = 0;  // Of their keys, data and headers.
   uint64_t process_errors = 0;
   std::vector<ShardProgress> shards;  // Of the leases held now; by shard.
   // Over all shards, as in ShardProgress.

@@ -32,6 +32,8 @@ inline constexpr char kRecordsSkipped[] = "RecordsSkipped";
 inline constexpr char kRecordsSkippedText[] =
     "some records expired or were trimmed before they were read, or were lost "
     "in a restore; continuing with the oldest remaining record";
+// A response has records that cannot be decoded. None of them was delivered.
+inline constexpr char kCorruptBlock[] = "CorruptBlock";
 // A processor has made no progress for ReadingOptions::stall_warning or
 // stall_timeout.
 inline constexpr char kProcessorStalled[] = "ProcessorStalled";

@@ -39,7 +39,7 @@ struct DiscardedBatch {
 
 // The failure record of docs/guides/batch-processing.md#the-failure-destination
 // as JSON; docs/guides/batch-processing.md shows one. `with_records` adds the
-// records themselves as `payload`, their data in base64.
+// records themselves as `payload`, with data and header values in base64.
 std::string FailureRecordJson(const DiscardedBatch& batch, bool with_records);
 
 // A skip, as a failure destination gets it. It is valid during SendSkip.

@@ -8,8 +8,15 @@
 
 #include "absl/status/statusor.h"
 #include "client/client_class.h"
+#include "client/record_views.h"
 
 namespace trireme::client {
+
+// A page of a shard, whose records are views.
+struct ViewPage {
+  v1::GetRecordsResponse response;  // Do not read its `records` or `blocks`.
+  RecordViews records;
+};
 
 class ShardReader {
  public:
@@ -23,6 +30,10 @@ class ShardReader {
 
   // The next page of up to `limit` records, which may be empty.
   absl::StatusOr<v1::GetRecordsResponse> Next(int limit = 10'000);
+  // The same without copies. It overwrites `page` and reuses its memory, so the
+  // views are valid until the next read into that page. After an error, the
+  // page has no records. A lower `limit` takes the node more CPU time.
+  absl::Status Read(ViewPage* page, int limit = 10'000);
 
   // The shard is closed and read to its end.
   bool at_end() const { return at_end_; }
@@ -30,6 +41,8 @@ class ShardReader {
   bool caught_up() const { return caught_up_; }
 
  private:
+  absl::Status Fetch(int limit, v1::GetRecordsResponse* response);
+
   // Set at construction.
   Client& client_;
   const std::string stream_name_;

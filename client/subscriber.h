@@ -19,6 +19,7 @@
 #include "absl/time/time.h"
 #include "client/cancellation.h"
 #include "client/client_class.h"
+#include "client/record_views.h"
 
 namespace trireme::client {
 
@@ -37,6 +38,10 @@ struct SubscriberOptions {
   std::function<void(const absl::Status&)> on_end;
   // No event for so long: the server is given up.
   absl::Duration silence_max = absl::Seconds(15);
+  // Use it instead of on_event to get the records without copies. They are
+  // valid until it returns. Do not read the event's `records` or `blocks`.
+  std::function<void(const v1::SubscribeToShardEvent&, const RecordViews&)>
+      on_views = {};
 };
 
 class Subscriber {
@@ -61,7 +66,7 @@ class Subscriber {
   void Run();
   const Endpoint& Source() const;
   absl::Status FollowOnce(const Endpoint& endpoint);
-  void OnEvent(const v1::SubscribeToShardEvent& event);
+  absl::Status OnEvent(v1::SubscribeToShardEvent& event);
   bool Done() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) { return done_; }
 
   // Set at construction.
@@ -70,6 +75,7 @@ class Subscriber {
 
   // Owned by the thread.
   v1::StartingPosition position_;
+  RecordViews views_;
   bool at_end_ = false;      // Of a closed shard.
   bool progressed_ = false;  // An event came on this subscription.
 

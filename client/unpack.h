@@ -14,8 +14,9 @@ namespace trireme::client {
 
 // Appends them in order; `range` is of the shard that `record` was read from,
 // or null (client/internal/format/aggregation.h). A few bytes may become many:
-// unpack one record after the other, not a page at once. Errors:
-// ResourceExhausted (DecompressedTooLarge), and nothing is appended.
+// unpack one record after the other, not a page at once. Each user record gets
+// the headers of `record`. Errors: ResourceExhausted (DecompressedTooLarge),
+// and nothing is appended.
 absl::Status Unpack(v1::Record record, const HashKeyRange* range,
                     std::vector<UserRecord>* to);
 // The same. It adds the number of user records that it leaves out to `resent`.

@@ -6,8 +6,10 @@
 #include <compare>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/time/time.h"
+#include "client/header.h"
 
 namespace trireme::client {
 
@@ -30,8 +32,16 @@ struct UserRecord {
   std::string partition_key;
   std::string explicit_hash_key;  // Of aggregated ones; empty: none.
   std::string data;
+  // The user records of an aggregated record all have its headers.
+  std::vector<Header> headers = {};
 
-  uint64_t bytes() const { return partition_key.size() + data.size(); }
+  // As limits count it: a header takes 4 bytes besides its name and value.
+  uint64_t bytes() const {
+    uint64_t bytes = partition_key.size() + data.size();
+    for (const Header& header : headers)
+      bytes += 4 + header.name.size() + header.value.size();
+    return bytes;
+  }
 };
 
 }  // namespace trireme::client

@@ -75,6 +75,10 @@ OrderedJson RecordJson(const UserRecord& record) {
   json["data"] = absl::Base64Escape(record.data);
   json["approximateArrivalTimestamp"] = absl::ToDoubleSeconds(
       record.approximate_arrival_timestamp - absl::UnixEpoch());
+  for (const Header& header : record.headers) {
+    json["headers"].push_back(OrderedJson{
+        {"name", header.name}, {"value", absl::Base64Escape(header.value)}});
+  }
   return json;
 }
 

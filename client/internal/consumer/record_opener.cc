@@ -46,6 +46,11 @@ absl::Status RecordOpener::AddUnpacked(
   stored.set_sequence_number(record.position.sequence_number);
   stored.set_partition_key(record.partition_key);
   stored.set_data(record.data);
+  for (const Header& header : record.headers) {
+    v1::RecordHeader& message = *stored.add_headers();
+    message.set_name(header.name);
+    message.set_value(header.value);
+  }
   uint64_t resent = 0;
   absl::Status status =
       Unpack(std::move(stored), range_.has_value() ? &*range_ : nullptr, to,

@@ -30,15 +30,15 @@ absl::Status RecordsSkipped() {
 
 // `read` is a GetRecordsResponse or a SubscribeToShardEvent.
 template <typename Read>
-RecordPage PageOf(const Read& read, bool at_end) {
+RecordPage PageOf(const Read& read, const RecordViews& records, bool at_end) {
   RecordPage page;
-  page.records.reserve(static_cast<size_t>(read.records_size()));
-  for (const v1::Record& record : read.records())
-    page.records.push_back(AsItIs(record));
+  page.records.reserve(records.size());
+  for (const RecordView& record : records)
+    record.CopyTo(&page.records.emplace_back());
   page.behind_latest = absl::Milliseconds(read.millis_behind_latest());
   page.at_end = at_end;
   page.follows_skip = read.skipped_expired_records();
-  if (read.skipped_expired_records() && read.records().empty())
+  if (read.skipped_expired_records() && records.empty())
     page.skipped_to = read.continuation_sequence_number();
   return page;
 }
@@ -52,11 +52,12 @@ class PushSource : public RecordSource {
     options.shard_id = start.shard_id;
     options.from = start.from;
     options.consumer_arn = start.consumer_arn;
-    options.on_event = [this, on_error = start.on_error](
-                           const v1::SubscribeToShardEvent& event) {
+    options.on_views = [this, on_error = start.on_error](
+                           const v1::SubscribeToShardEvent& event,
+                           const RecordViews& records) {
       if (event.skipped_expired_records() && on_error)
         on_error(RecordsSkipped());
-      Add(event);
+      Add(PageOf(event, records, event.continuation_sequence_number().empty()));
     };
     options.on_end = [this](const absl::Status& status) { End(status); };
     options.on_interruption = [on_error =
@@ -112,9 +113,11 @@ class PushSource : public RecordSource {
     }
     return all;
   }
-  void Add(const v1::SubscribeToShardEvent& event) {
-    Held held{PageOf(event, event.continuation_sequence_number().empty()),
-              event.ByteSizeLong()};
+  void Add(RecordPage page) {
+    // Empty records and empty pages take memory too.
+    Held held{std::move(page), sizeof(Held)};
+    for (const UserRecord& record : held.page.records)
+      held.bytes += record.bytes() + record.position.sequence_number.size();
     absl::MutexLock lock(&mu_);
     mu_.Await(absl::Condition(this, &PushSource::HasRoom));
     if (stopped_) return;
@@ -164,19 +167,21 @@ class PollSource : public RecordSource {
       const bool interrupted = std::exchange(interrupted_, false);
       if (interrupted || absl::Now() < next_poll_) return std::nullopt;
     }
-    absl::StatusOr<v1::GetRecordsResponse> read = reader_.Next(records_max_);
-    if (!read.ok()) {
-      if (Classify(read.status()) == Failure::kRefused) return read.status();
-      if (on_error_) on_error_(read.status());
+    // It is not kept, because a worker may have many shards.
+    ViewPage read;
+    const absl::Status status = reader_.Read(&read, records_max_);
+    if (!status.ok()) {
+      if (Classify(status) == Failure::kRefused) return status;
+      if (on_error_) on_error_(status);
       next_poll_ = absl::Now() + backoff_.Next();
       return std::nullopt;
     }
     backoff_.Reset();
-    if (read->skipped_expired_records() && on_error_)
+    if (read.response.skipped_expired_records() && on_error_)
       on_error_(RecordsSkipped());
-    const bool more = !read->records().empty() || reader_.at_end();
+    const bool more = !read.records.empty() || reader_.at_end();
     next_poll_ = more ? absl::InfinitePast() : absl::Now() + idle_interval_;
-    return PageOf(*read, reader_.at_end());
+    return PageOf(read.response, read.records, reader_.at_end());
   }
   void Interrupt() override {
     absl::MutexLock lock(&mu_);

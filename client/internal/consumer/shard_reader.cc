@@ -1,11 +1,44 @@
 #include "client/shard_reader.h"
 
+#include <utility>
+
 #include "client/error.h"
+#include "client/internal/consumer/copy_blocks.h"
 #include "client/status_macros.h"
 
 namespace trireme::client {
 
 absl::StatusOr<v1::GetRecordsResponse> ShardReader::Next(int limit) {
+  ViewPage page;
+  CLIENT_RETURN_IF_ERROR(Read(&page, limit));
+  CopyBlocksToRecords(page.records, &page.response);
+  return std::move(page.response);
+}
+
+absl::Status ShardReader::Read(ViewPage* page, int limit) {
+  const v1::GetRecordsResponse& response = page->response;
+  absl::Status status = Fetch(limit, &page->response);
+  if (Reason(status) == "ExpiredIteratorException") {
+    iterator_.clear();
+    status = Fetch(limit, &page->response);
+  }
+  if (!status.ok()) {
+    *page = {};
+    return status;
+  }
+  CLIENT_RETURN_IF_ERROR(page->records.Assign(response));
+  if (!page->records.empty()) {
+    position_ = AfterSequenceNumber(page->records.back().sequence_number());
+  } else if (!response.continuation_sequence_number().empty()) {
+    position_ = AfterSequenceNumber(response.continuation_sequence_number());
+  }
+  iterator_ = response.next_shard_iterator();
+  at_end_ = iterator_.empty();
+  caught_up_ = page->records.empty() && response.millis_behind_latest() == 0;
+  return absl::OkStatus();
+}
+
+absl::Status ShardReader::Fetch(int limit, v1::GetRecordsResponse* response) {
   // The cluster would take 0 for its default.
   if (limit == 0) {
     return MakeError(absl::StatusCode::kInvalidArgument,
@@ -16,23 +49,11 @@ absl::StatusOr<v1::GetRecordsResponse> ShardReader::Next(int limit) {
     CLIENT_ASSIGN_OR_RETURN(iterator_, client_.GetShardIterator(
                                            stream_name_, shard_id_, position_));
   }
-  auto page = client_.GetRecords(iterator_, limit);
-  if (Reason(page.status()) == "ExpiredIteratorException") {
-    CLIENT_ASSIGN_OR_RETURN(iterator_, client_.GetShardIterator(
-                                           stream_name_, shard_id_, position_));
-    page = client_.GetRecords(iterator_, limit);
-  }
-  CLIENT_RETURN_IF_ERROR(page.status());
-  if (!page->records().empty()) {
-    position_ =
-        AfterSequenceNumber(page->records().rbegin()->sequence_number());
-  } else if (!page->continuation_sequence_number().empty()) {
-    position_ = AfterSequenceNumber(page->continuation_sequence_number());
-  }
-  iterator_ = page->next_shard_iterator();
-  at_end_ = iterator_.empty();
-  caught_up_ = page->records().empty() && page->millis_behind_latest() == 0;
-  return page;
+  v1::GetRecordsRequest request;
+  request.set_shard_iterator(iterator_);
+  request.set_limit(limit);
+  request.set_accepts_blocks(true);
+  return client_.GetRecords(std::move(request), response);
 }
 
 }  // namespace trireme::client

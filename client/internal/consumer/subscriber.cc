@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "client/error.h"
+#include "client/internal/consumer/copy_blocks.h"
 #include "client/internal/rpc/backoff.h"
 #include "client/internal/rpc/client_routing.h"
 #include "client/status_macros.h"
@@ -54,6 +55,8 @@ class Subscription {
     call_->Read(&event, this);
     return Complete(silence_max);
   }
+  // Ends the call early. Finish must follow.
+  void Cancel() { context_.TryCancel(); }
   absl::Status Finish() {
     grpc::Status status;
     call_->Finish(&status, this);
@@ -171,22 +174,37 @@ absl::Status Subscriber::FollowOnce(const Endpoint& endpoint) {
   request.set_consumer_arn(options_.consumer_arn);
   request.set_shard_id(options_.shard_id);
   *request.mutable_starting_position() = position_;
+  request.set_accepts_blocks(true);
   Subscription subscription(endpoint, request, stop_);
+  absl::Status status;
   if (subscription.Started(options_.silence_max)) {
+    // Flow control lets the node send ahead while an event is processed. The
+    // message is reused, so that its blocks need no new memory.
     v1::SubscribeToShardEvent event;
-    while (subscription.Read(event, options_.silence_max)) OnEvent(event);
+    while (status.ok() && subscription.Read(event, options_.silence_max))
+      status = OnEvent(event);
   }
-  return subscription.Finish();
+  if (!status.ok()) subscription.Cancel();
+  status.Update(subscription.Finish());
+  return status;
 }
 
-void Subscriber::OnEvent(const v1::SubscribeToShardEvent& event) {
+absl::Status Subscriber::OnEvent(v1::SubscribeToShardEvent& event) {
+  CLIENT_RETURN_IF_ERROR(views_.Assign(event));
+  // An idle subscriber no longer needs the buffers of its backlog.
+  if (views_.empty() && event.millis_behind_latest() == 0) views_ = {};
   progressed_ = true;
   if (event.continuation_sequence_number().empty()) {
     at_end_ = true;
   } else {
     position_ = AfterSequenceNumber(event.continuation_sequence_number());
   }
-  if (options_.on_event && !stop_.cancelled()) options_.on_event(event);
+  if (options_.on_views && !stop_.cancelled()) options_.on_views(event, views_);
+  if (options_.on_event && !stop_.cancelled()) {
+    CopyBlocksToRecords(views_, &event);
+    options_.on_event(event);
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace trireme::client

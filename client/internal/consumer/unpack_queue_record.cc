@@ -14,6 +14,7 @@ absl::StatusOr<std::vector<UserRecord>> UnpackQueueRecord(
   stored.set_sequence_number(record.sequence_number());
   stored.set_partition_key(record.partition_key());
   stored.set_data(record.data());
+  *stored.mutable_headers() = record.headers();
   *stored.mutable_approximate_arrival_timestamp() =
       record.approximate_arrival_timestamp();
   std::vector<UserRecord> records;

@@ -152,12 +152,22 @@ std::vector<ProducerRecord> Aggregate::TakeRecords() {
   return records;
 }
 
+std::vector<Header> CopyHeaders(
+    const google::protobuf::RepeatedPtrField<v1::RecordHeader>& headers) {
+  std::vector<Header> copies;
+  copies.reserve(static_cast<size_t>(headers.size()));
+  for (const v1::RecordHeader& header : headers)
+    copies.push_back({header.name(), header.value()});
+  return copies;
+}
+
 UserRecord AsItIs(const v1::Record& record) {
   UserRecord plain;
   plain.position.sequence_number = record.sequence_number();
   plain.approximate_arrival_timestamp = TimeOf(record);
   plain.partition_key = record.partition_key();
   plain.data = record.data();
+  plain.headers = CopyHeaders(record.headers());
   return plain;
 }
 

@@ -92,6 +92,8 @@ class Aggregate {
   size_t count_ = 0;
 };
 
+std::vector<Header> CopyHeaders(
+    const google::protobuf::RepeatedPtrField<v1::RecordHeader>& headers);
 // The record as one user record.
 UserRecord AsItIs(const v1::Record& record);
 
@@ -100,7 +102,7 @@ UserRecord AsItIs(const v1::Record& record);
 inline constexpr uint64_t kWholeRecord = kAggregateRecordsMax;
 
 // Appends the user records in `record`, or the record as it is when it is no
-// aggregate (see ReadAggregate).
+// aggregate (see ReadAggregate). Unpack gives the members their headers.
 //
 // The KPL and Producer aggregate by shard and use kAggregatePartitionKey. If
 // such an aggregate meets a reshard, they put the members again whose hash keys

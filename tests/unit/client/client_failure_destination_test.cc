@@ -72,12 +72,16 @@ TEST_F(FailureDestinationTest, ReportedRecordsGiveNoErrorAndAgeNoResponse) {
 TEST_F(FailureDestinationTest, RecordsAreAddedInBase64) {
   records_[0].data = "\xff";
   records_[0].partition_key = "\xff";  // Not UTF-8: shown as well as can be.
+  records_[0].headers = {{"a", "\xff"}};
   records_[1].aggregated = true;
   records_[1].position.sub_sequence_number = 4;
   const Json json = Json::parse(FailureRecordJson(batch_, true));
   const Json& records = json["payload"]["Records"];
   ASSERT_EQ(records.size(), 2u);
   EXPECT_EQ(records[0]["kinesis"]["data"], "/w==");
+  EXPECT_EQ(records[0]["kinesis"]["headers"],
+            Json::parse(R"([{"name": "a", "value": "/w=="}])"));
+  EXPECT_FALSE(records[1]["kinesis"].contains("headers"));
   EXPECT_EQ(records[1]["kinesis"]["subSequenceNumber"], 4);
   EXPECT_EQ(records[1]["kinesis"]["approximateArrivalTimestamp"],
             1'800'000'001.5);

@@ -81,6 +81,32 @@ TEST_F(SubscriberTest, GetsWhatIsThereAndWhatComes) {
   ExpectGot(0, 10);
 }
 
+TEST_F(SubscriberTest, GivesViewsOfBlocksAndOfRecords) {
+  fake_.SetPageSizes(100, 100, 3);
+  Put(0, 10);
+  fake_.CloseShard("s", kOnlyShard, {"shardId-000000000001"});
+  SubscriberOptions options = Options(FromTrimHorizon());
+  options.on_event = nullptr;
+  std::string last;
+  options.on_views = [&](const auto&, const RecordViews& records) {
+    for (const RecordView& record : records) {
+      got_.emplace_back(record.data());
+      last = record.sequence_number();
+    }
+  };
+  EXPECT_TRUE(Subscriber(*client_, std::move(options)).Wait().ok());
+  ExpectGot(0, 10);
+  EXPECT_EQ(last, fake_.records("s").back().sequence_number());
+}
+
+TEST_F(SubscriberTest, EndsAtACorruptBlockWithoutAnyRecordOfItsEvent) {
+  Put(0, 3);
+  fake_.SetReadFault(testing::FakeTrireme::Fault::kCorruptBlock);
+  Subscriber subscriber(*client_, Options(FromTrimHorizon()));
+  EXPECT_EQ(Reason(subscriber.Wait()), kCorruptBlock);
+  ExpectGot(0, 0);
+}
+
 TEST_F(SubscriberTest, LatestLeavesOutWhatIsThere) {
   Put(0, 5);
   Subscriber subscriber(*client_, Options(FromLatest()));
