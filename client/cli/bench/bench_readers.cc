@@ -19,8 +19,8 @@ void BenchReaders::Follow(const std::string& shard,
   options.stream_name = stream_;
   options.shard_id = shard;
   options.from = from;
-  options.on_event = [this, shard](const auto& event) {
-    OnEvent(shard, event);
+  options.on_views = [this, shard](const auto& event, const auto& records) {
+    OnEvent(shard, event, records);
   };
   options.on_end = [this](const absl::Status& status) {
     if (!status.ok() && !absl::IsCancelled(status)) tally_.OnFailure(status);
@@ -44,8 +44,9 @@ bool BenchReaders::are_ready() const {
 }
 
 void BenchReaders::OnEvent(const std::string& shard,
-                           const v1::SubscribeToShardEvent& event) {
-  for (const v1::Record& record : event.records())
+                           const v1::SubscribeToShardEvent& event,
+                           const client::RecordViews& records) {
+  for (const client::RecordView& record : records)
     tally_.OnReceived(record.partition_key());
   const absl::MutexLock lock(&mu_);
   starting_.erase(shard);

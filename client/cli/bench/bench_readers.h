@@ -28,8 +28,8 @@ class BenchReaders {
   bool are_ready() const;
 
  private:
-  void OnEvent(const std::string& shard,
-               const v1::SubscribeToShardEvent& event);
+  void OnEvent(const std::string& shard, const v1::SubscribeToShardEvent& event,
+               const client::RecordViews& records);
 
   // Set at construction.
   client::Client& client_;

@@ -22,6 +22,7 @@
 #include "client/cli/output/standard_output.h"
 #include "client/cli/output/worker_errors.h"
 #include "client/cli/session/commands.h"
+#include "client/cli/session/freed_memory.h"
 #include "client/consumer.h"
 #include "proto/common/processes/child_process.h"
 #include "proto/common/text/control_characters.h"
@@ -332,6 +333,7 @@ int Consume(Session& session, ConsumeOptions& options) {
   if (!own.ok()) return session.Fail(own.status());
   // Then a closed standard output is an error that is seen.
   signal(SIGPIPE, SIG_IGN);
+  KeepFreedMemory();
   return Consumption(session, options).Run(**own);
 }
 
@@ -342,7 +344,8 @@ Runs one copy of PROGRAM for each shard that the group assigns to this worker.
 PROGRAM reads the shard's records from standard input, one JSON object per line:
   {"ShardId":"…","SequenceNumber":"…","ApproximateArrivalTimestamp":"…",
    "Data":"BASE64","PartitionKey":"…"}
-Records from an aggregated record also have a SubSequenceNumber.
+Records from an aggregated record also have a SubSequenceNumber. Records with
+headers also have "Headers":[{"Name":"…","Value":"BASE64"}].
 
 To acknowledge a record and all earlier ones, PROGRAM prints a line with its
 SequenceNumber, or {"SequenceNumber":"…","SubSequenceNumber":N}, and flushes.

@@ -9,25 +9,21 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "client/cli/output/format.h"
+#include "client/cli/output/record_text.h"
+#include "client/internal/format/sequence_step.h"
 
 namespace trireme::cli {
 namespace {
 
 using client::Checkpointer;
+using client::IsSequenceNumber;
 using client::RecordPosition;
 
 // How often the program is looked after.
 constexpr absl::Duration kTick = absl::Milliseconds(50);
 constexpr absl::Duration kIdleTick = absl::Seconds(1);
-constexpr size_t kLinesPerWrite = 64;
-constexpr size_t kSequenceNumberDigits = 56;
 // A line that is longer is passed on in pieces. The largest record is shorter.
 constexpr size_t kLineBytesMax = 32u << 20;
-
-bool IsSequenceNumber(absl::string_view text) {
-  return text.size() == kSequenceNumberDigits &&
-         std::all_of(text.begin(), text.end(), absl::ascii_isdigit);
-}
 
 std::vector<std::string> EnvironmentOf(const client::ShardLease& lease) {
   return {"TRIREME_STREAM=" + lease.stream_name,
@@ -71,13 +67,19 @@ ShardProgram::ShardProgram(const ProgramOptions& options,
 
 absl::Status ShardProgram::Process(const client::RecordBatch& batch,
                                    Checkpointer& checkpointer) {
+  // A shard that has caught up no longer needs the buffer of its backlog.
+  if (given_.empty() && batch.behind_latest == absl::ZeroDuration())
+    lines_.shrink_to_fit();
+  std::string line;
   for (const client::UserRecord& record : batch.records) {
-    std::string line = Dump(RecordJson(shard_id_, record), false) + "\n";
+    line.clear();
+    AppendRecordLine(shard_id_, record, &line);
     while (!HasRoomFor(line.size())) {
       if (!Turn(checkpointer, kTick)) return Interrupted();
     }
     given_bytes_ += line.size();
-    given_.push_back({record.position, std::move(line)});
+    given_.push_back({record.position, line.size()});
+    lines_.append(line);
   }
   while (HasUnwritten()) {
     if (!Turn(checkpointer, kTick)) return Interrupted();
@@ -181,37 +183,28 @@ size_t ShardProgram::WritableEnd() const {
 }
 
 void ShardProgram::WriteSome() {
-  for (bool more = true; more && HasUnwritten();) {
-    std::vector<absl::string_view> pieces;
-    size_t bytes = 0;
-    const size_t end = std::min(WritableEnd(), written_ + kLinesPerWrite);
-    for (size_t i = written_; i < end; ++i) {
-      pieces.push_back(given_[i].line);
-      if (i == written_) pieces.back().remove_prefix(offset_);
-      bytes += pieces.back().size();
-    }
-    const size_t wrote = program_->Write(pieces);
-    more = wrote == bytes;
-    input_bytes_ += wrote;
-    offset_ += wrote;
-    while (written_ < end && offset_ >= given_[written_].line.size()) {
-      offset_ -= given_[written_].line.size();
-      ++written_;
-    }
-  }
+  absl::string_view unwritten = lines_;
+  unwritten.remove_prefix(lines_.size() - given_bytes_ +
+                          (input_bytes_ - done_bytes_));
+  if (phase_ == Phase::kLeaving)
+    unwritten = unwritten.substr(0, given_[written_].bytes - offset_);
+  const size_t wrote = program_->Write({unwritten});
+  input_bytes_ += wrote;
+  offset_ += wrote;
+  while (written_ < given_.size() && offset_ >= given_[written_].bytes)
+    offset_ -= given_[written_++].bytes;
 }
 
 void ShardProgram::ReadSome() {
   if (options_.ack == AckMode::kRead) AcknowledgeRead();
   const size_t before = output_.size();  // Without the end of a line.
   if (!program_->Read(&output_)) return;
-  size_t begin = 0;
-  for (size_t end = output_.find('\n', before); end != output_.npos;
-       end = output_.find('\n', begin)) {
-    TakeLine(absl::string_view(output_).substr(begin, end + 1 - begin));
-    begin = end + 1;
+  const absl::string_view output = output_;
+  if (const size_t last = output.substr(before).rfind('\n');
+      last != output.npos) {
+    TakeLines(output.substr(0, before + last + 1));
+    output_.erase(0, before + last + 1);
   }
-  output_.erase(0, begin);
   if (output_.size() > kLineBytesMax) {
     hooks_.print(std::exchange(output_, ""));
   }
@@ -219,11 +212,17 @@ void ShardProgram::ReadSome() {
   if (!flushed.ok()) GiveUp(flushed);
 }
 
-void ShardProgram::TakeLine(absl::string_view line) {
-  if (options_.ack == AckMode::kLines) {
-    if (const auto ack = ParseAcknowledgement(line)) return Acknowledge(*ack);
+void ShardProgram::TakeLines(absl::string_view lines) {
+  if (options_.ack == AckMode::kRead) return hooks_.print(lines);
+  while (!lines.empty()) {
+    const absl::string_view line = lines.substr(0, lines.find('\n') + 1);
+    lines.remove_prefix(line.size());
+    if (const auto ack = ParseAcknowledgement(line)) {
+      Acknowledge(*ack);
+    } else {
+      hooks_.print(line);
+    }
   }
-  hooks_.print(line);
 }
 
 // --- acknowledgements ---
@@ -264,8 +263,8 @@ void ShardProgram::AcknowledgeRead() {
   const uint64_t read = input_bytes_ - program_->UnreadBytes();
   size_t count = 0;
   uint64_t bytes = done_bytes_;
-  while (count < written_ && bytes + given_[count].line.size() <= read) {
-    bytes += given_[count++].line.size();
+  while (count < written_ && bytes + given_[count].bytes <= read) {
+    bytes += given_[count++].bytes;
   }
   AcknowledgeFirst(count);
 }
@@ -274,10 +273,13 @@ void ShardProgram::AcknowledgeFirst(size_t count) {
   if (count == 0) return;
   acknowledged_ = given_[count - 1].position;
   for (size_t i = 0; i < count; ++i) {
-    done_bytes_ += given_.front().line.size();
-    given_bytes_ -= given_.front().line.size();
+    done_bytes_ += given_.front().bytes;
+    given_bytes_ -= given_.front().bytes;
     given_.pop_front();
   }
+  // This moves no more bytes than it removes.
+  if (given_bytes_ <= lines_.size() / 2)
+    lines_.erase(0, lines_.size() - given_bytes_);
   written_ -= count;
   restarts_ = 0;
   pause_.Reset();
@@ -323,7 +325,7 @@ void ShardProgram::OnEnd(const ProcessEnd& end) {
   ReadSome();              // It reads more than a pipe holds.
   if (!output_.empty()) {  // A last line that does not end.
     output_ += '\n';
-    TakeLine(std::exchange(output_, ""));
+    TakeLines(std::exchange(output_, ""));
   }
   program_.reset();
   const size_t unacknowledged = std::exchange(written_, 0);

@@ -101,7 +101,7 @@ class ShardProgram : public client::RecordProcessor {
   // One that is not acknowledged.
   struct Given {
     client::RecordPosition position;
-    std::string line;
+    size_t bytes = 0;  // Of its line.
   };
 
   // One step, with `wait` at most to wait in it. False: it is time to return.
@@ -110,7 +110,7 @@ class ShardProgram : public client::RecordProcessor {
   bool StartProgram(absl::Duration wait);
   void WriteSome();
   void ReadSome();
-  void TakeLine(absl::string_view line);
+  void TakeLines(absl::string_view lines);  // The last one is complete too.
   void Acknowledge(const Acknowledgement& ack);
   void AcknowledgeRead();
   void AcknowledgeFirst(size_t count);
@@ -136,6 +136,7 @@ class ShardProgram : public client::RecordProcessor {
   client::Cancellation gave_up_;
   std::deque<Given> given_;
   size_t given_bytes_ = 0;
+  std::string lines_;  // Its last given_bytes_ are the lines of given_.
   std::optional<client::RecordPosition> acknowledged_;
   std::optional<client::RecordPosition> checkpointed_;
   uint64_t not_checkpointed_ = 0;  // Of what is acknowledged.

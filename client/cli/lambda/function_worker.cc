@@ -1,6 +1,5 @@
 #include "client/cli/lambda/function_worker.h"
 
-#include <malloc.h>
 #include <signal.h>
 
 #include <algorithm>
@@ -22,6 +21,7 @@
 #include "client/cli/output/exit_code.h"
 #include "client/cli/output/format.h"
 #include "client/cli/output/worker_errors.h"
+#include "client/cli/session/freed_memory.h"
 #include "client/error.h"
 #include "client/status_macros.h"
 
@@ -423,11 +423,7 @@ int RunFunctionWorker(Session& session, FunctionWorkerOptions options,
   const auto own = session.NewClient();
   if (!own.ok()) return session.Fail(own.status());
   signal(SIGPIPE, SIG_IGN);
-  // Memory that malloc returns after a page of records would be faulted in
-  // again for the next one.
-  mallopt(M_MMAP_THRESHOLD, 8 << 20);
-  mallopt(M_TRIM_THRESHOLD, 32 << 20);
-  mallopt(M_TOP_PAD, 4 << 20);
+  KeepFreedMemory();
   absl::Status result;
   std::string summary;
   {

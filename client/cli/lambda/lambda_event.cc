@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "client/cli/output/base64.h"
 #include "client/internal/batch/tumbling_window.h"
 #include "proto/common/processes/function_pool.h"
 #include "proto/common/text/utf8.h"
@@ -18,6 +18,10 @@ constexpr absl::string_view kBeforeData = R"(","data":")";
 constexpr absl::string_view kBeforeArrival =
     R"(","approximateArrivalTimestamp":)";
 constexpr absl::string_view kBeforeSubSequence = R"(,"subSequenceNumber":)";
+constexpr absl::string_view kBeforeHeaders = R"(,"headers":[)";
+constexpr absl::string_view kBeforeHeaderName = R"({"name":")";
+constexpr absl::string_view kBeforeHeaderValue = R"(","value":")";
+constexpr absl::string_view kAfterHeader = R"("},)";
 constexpr absl::string_view kBeforeEventId =
     R"(},"eventSource":"aws:kinesis","eventVersion":"1.0","eventID":")";
 // Upper bounds: the shard ID, the timestamp and the separators of a record;
@@ -43,6 +47,39 @@ void AppendJsonText(absl::string_view text, std::string* to) {
       to->push_back(c);
     }
   }
+}
+
+uint64_t JsonTextBytes(absl::string_view text) {
+  return text.size() +
+         5 * static_cast<uint64_t>(std::ranges::count_if(text, NeedsEscape));
+}
+
+uint64_t Base64Bytes(absl::string_view bytes) {
+  return (bytes.size() + 2) / 3 * 4;
+}
+
+// Lambda has no such field, so records without headers do not get it.
+void AppendEventHeaders(const client::UserRecord& record, std::string* to) {
+  if (record.headers.empty()) return;
+  absl::StrAppend(to, kBeforeHeaders);
+  for (const client::Header& header : record.headers) {
+    absl::StrAppend(to, kBeforeHeaderName);
+    AppendJsonText(header.name, to);
+    absl::StrAppend(to, kBeforeHeaderValue);
+    AppendBase64(header.value, to);
+    absl::StrAppend(to, kAfterHeader);
+  }
+  to->back() = ']';
+}
+
+uint64_t EventHeadersBytes(const client::UserRecord& record) {
+  uint64_t bytes = record.headers.empty() ? 0 : kBeforeHeaders.size();
+  for (const client::Header& header : record.headers) {
+    bytes += kBeforeHeaderName.size() + JsonTextBytes(header.name) +
+             kBeforeHeaderValue.size() + Base64Bytes(header.value) +
+             kAfterHeader.size();
+  }
+  return bytes;
 }
 
 std::string JsonTextField(absl::string_view name, absl::string_view value) {
@@ -72,7 +109,6 @@ EventWriter::EventWriter(absl::string_view source_arn, absl::string_view region,
 
 void EventWriter::Write(const client::Batch& batch, std::string* event) const {
   event->assign(R"({"Records":[)");
-  std::string data;
   // Neighboring records usually arrived in the same put.
   absl::Time arrival = absl::InfinitePast();
   std::string arrival_text;
@@ -83,14 +119,16 @@ void EventWriter::Write(const client::Batch& batch, std::string* event) const {
       arrival_text = ArrivalSeconds(arrival);
     }
     const client::RecordPosition& position = record.position;
-    absl::Base64Escape(record.data, &data);
     absl::StrAppend(event, kRecordStart);
     AppendJsonText(record.partition_key, event);
     absl::StrAppend(event, kBeforeSequence, position.sequence_number,
-                    kBeforeData, data, kBeforeArrival, arrival_text);
+                    kBeforeData);
+    AppendBase64(record.data, event);
+    absl::StrAppend(event, kBeforeArrival, arrival_text);
     if (record.aggregated) {
       absl::StrAppend(event, kBeforeSubSequence, position.sub_sequence_number);
     }
+    AppendEventHeaders(record, event);
     absl::StrAppend(event, kBeforeEventId, batch.shard_id, ":",
                     position.sequence_number);
     // Handlers detect duplicates by this ID, so it must be unique.
@@ -125,10 +163,8 @@ void EventWriter::LimitBatches(client::BatchOptions& options) const {
                          kBeforeEventId.size() + record_end_.size() +
                          kRecordValueBytes;
   options.record_bytes = [fixed](const client::UserRecord& record) {
-    const std::string& key = record.partition_key;
-    const auto escapes = static_cast<uint64_t>(
-        std::count_if(key.begin(), key.end(), NeedsEscape));
-    return fixed + key.size() + 5 * escapes + (record.data.size() + 2) / 3 * 4 +
+    return fixed + JsonTextBytes(record.partition_key) +
+           Base64Bytes(record.data) + EventHeadersBytes(record) +
            2 * record.position.sequence_number.size() +
            (record.aggregated ? kSubSequenceBytes : 0);
   };

@@ -3,13 +3,14 @@
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
+#include "client/cli/output/base64.h"
+#include "client/cli/output/plain_prefix.h"
 #include "client/client_class.h"
 #include "proto/common/text/control_characters.h"
 #include "proto/common/text/time_text.h"
@@ -24,12 +25,13 @@ bool AllDigits(absl::string_view text) {
 }
 
 bool IsPrintable(absl::string_view text) {
-  for (size_t i = 0; i < text.size();) {
-    const size_t bytes = Utf8CharacterBytes(text, i);
-    if (bytes == 0 || ControlCharacterBytes(text.substr(i)) > 0) return false;
-    i += bytes;
+  while (true) {
+    text.remove_prefix(PlainPrefixBytes<>(text));
+    if (text.empty()) return true;
+    const size_t bytes = Utf8CharacterBytes(text, 0);
+    if (bytes == 0 || ControlCharacterBytes(text) > 0) return false;
+    text.remove_prefix(bytes);
   }
-  return true;
 }
 
 }  // namespace
@@ -88,40 +90,18 @@ std::string TimeText(absl::Time time) {
 }
 
 std::string DataText(absl::string_view data) {
-  if (IsPrintable(data)) return std::string(data);
-  return absl::StrCat("base64:", absl::Base64Escape(data));
+  std::string text;
+  AppendDataText(data, &text);
+  return text;
 }
 
-Json RecordJson(absl::string_view shard_id, const v1::Record& record) {
-  Json json;
-  json["ShardId"] = std::string(shard_id);
-  json["SequenceNumber"] = record.sequence_number();
-  json["ApproximateArrivalTimestamp"] =
-      FormatTime(record.approximate_arrival_timestamp());
-  json["Data"] = absl::Base64Escape(record.data());
-  if (!record.partition_key().empty()) {
-    json["PartitionKey"] = record.partition_key();
+void AppendDataText(absl::string_view data, std::string* out) {
+  if (IsPrintable(data)) {
+    out->append(data.data(), data.size());
+    return;
   }
-  return json;
-}
-
-Json RecordJson(absl::string_view shard_id, const client::UserRecord& record) {
-  Json json;
-  json["ShardId"] = std::string(shard_id);
-  json["SequenceNumber"] = record.position.sequence_number;
-  if (record.aggregated) {
-    json["SubSequenceNumber"] = record.position.sub_sequence_number;
-  }
-  json["ApproximateArrivalTimestamp"] =
-      TimeText(record.approximate_arrival_timestamp);
-  json["Data"] = absl::Base64Escape(record.data);
-  if (!record.partition_key.empty()) {
-    json["PartitionKey"] = record.partition_key;
-  }
-  if (!record.explicit_hash_key.empty()) {
-    json["ExplicitHashKey"] = record.explicit_hash_key;
-  }
-  return json;
+  out->append("base64:");
+  AppendBase64(data, out);
 }
 
 Json ShardJson(const v1::Shard& shard) {

@@ -11,7 +11,6 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "client/user_record.h"
 #include "trireme/v1/records.pb.h"
 #include "trireme/v1/streams.pb.h"
 
@@ -36,11 +35,9 @@ std::string FormatTime(const google::protobuf::Timestamp& time);
 // A record's data for people: itself when it is printable UTF-8, else base64
 // with the mark "base64:".
 std::string DataText(absl::string_view data);
+void AppendDataText(absl::string_view data, std::string* out);
 
-// As AWS's command line shows them; data in base64.
-Json RecordJson(absl::string_view shard_id, const v1::Record& record);
-// The same, and which one it is of the records that share its number.
-Json RecordJson(absl::string_view shard_id, const client::UserRecord& record);
+// As AWS's command line shows it.
 Json ShardJson(const v1::Shard& shard);
 // One line, or indented. Never throws.
 std::string Dump(const Json& json, bool indented);

@@ -1,20 +1,16 @@
 #include "client/cli/output/record_format.h"
 
 #include <optional>
-#include <utility>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
-#include "client/cli/output/json_text.h"
-#include "proto/common/text/utf8.h"
+#include "client/cli/output/record_text.h"
 
 namespace trireme::cli {
 namespace {
 
 // %v is rpk's name for %s.
-constexpr absl::string_view kTemplateVerbs = "svkSpoT";
+constexpr absl::string_view kTemplateVerbs = "svkhSpoT";
 
 std::optional<char> TemplateEscape(absl::string_view pair) {
   if (pair == "%%") return '%';
@@ -26,72 +22,35 @@ std::optional<char> TemplateEscape(absl::string_view pair) {
   return std::nullopt;
 }
 
-void PrintTemplateValue(std::ostream& out, char verb,
-                        absl::string_view shard_id,
-                        const client::UserRecord& record) {
+void AppendTemplateValue(char verb, absl::string_view shard_id,
+                         const client::UserRecord& record, std::string* out) {
   switch (verb) {
     case 's':
     case 'v':
-      out << record.data;
+      out->append(record.data);
       break;
     case 'k':
-      out << record.partition_key;
+      out->append(record.partition_key);
+      break;
+    case 'h':
+      AppendHeadersText(record.headers, out);
       break;
     case 'S':
-      out << record.data.size();
+      absl::StrAppend(out, record.data.size());
       break;
     case 'p':
-      out << shard_id;
+      absl::StrAppend(out, shard_id);
       break;
     case 'o':
-      out << record.position.sequence_number;
-      if (record.aggregated) out << ':' << record.position.sub_sequence_number;
+      AppendPositionText(record, out);
       break;
     case 'T':
-      out << absl::ToUnixMillis(record.approximate_arrival_timestamp);
+      absl::StrAppend(out,
+                      absl::ToUnixMillis(record.approximate_arrival_timestamp));
       break;
     default:
       break;
   }
-}
-
-// The last two fields of a record's object.
-std::string DataFieldsOf(const std::string& data) {
-  if (IsJsonText(data)) {
-    // Valid JSON has line breaks only between tokens, where they mean nothing.
-    return absl::StrCat(R"("DataFormat":"json","Data":)",
-                        absl::StrReplaceAll(data, {{"\n", ""}, {"\r", ""}}));
-  }
-  if (IsUtf8(data)) {
-    return absl::StrCat(R"("DataFormat":"text","Data":)",
-                        Dump(Json(data), false));
-  }
-  return absl::StrCat(R"("DataFormat":"binary","DataBase64":")",
-                      absl::Base64Escape(data), "\"");
-}
-
-void PrintRecordObject(std::ostream& out, absl::string_view shard_id,
-                       const client::UserRecord& record, Json fields) {
-  if (!shard_id.empty()) fields["ShardId"] = std::string(shard_id);
-  fields["SequenceNumber"] = record.position.sequence_number;
-  if (record.aggregated) {
-    fields["SubSequenceNumber"] = record.position.sub_sequence_number;
-  }
-  // A queue's records may come without a time.
-  if (record.approximate_arrival_timestamp != absl::UnixEpoch()) {
-    fields["ApproximateArrivalTimestamp"] =
-        TimeText(record.approximate_arrival_timestamp);
-  }
-  if (!record.partition_key.empty()) {
-    fields["PartitionKey"] = record.partition_key;
-  }
-  if (!record.explicit_hash_key.empty()) {
-    fields["ExplicitHashKey"] = record.explicit_hash_key;
-  }
-  // The data is spliced in as text, because parsing it would round numbers.
-  std::string line = Dump(fields, false);
-  line.back() = ',';
-  out << line << DataFieldsOf(record.data) << "}\n";
 }
 
 }  // namespace
@@ -122,20 +81,21 @@ absl::StatusOr<RecordFormat> RecordFormat::Parse(absl::string_view text) {
     } else {
       return absl::InvalidArgumentError(
           absl::StrCat("unknown '", pair,
-                       "' in the template; use %s, %k, %S, %p, %o, %T, %%, "
-                       "\\n, \\r, \\t, \\0 or \\\\"));
+                       "' in the template; use %s, %k, %h, %S, %p, %o, %T, "
+                       "%%, \\n, \\r, \\t, \\0 or \\\\"));
     }
   }
   return format;
 }
 
-void RecordFormat::Print(std::ostream& out, absl::string_view shard_id,
-                         const client::UserRecord& record,
-                         const Json& extra) const {
-  if (parts_.empty()) return PrintRecordObject(out, shard_id, record, extra);
+void RecordFormat::Append(absl::string_view shard_id,
+                          const client::UserRecord& record, std::string* out,
+                          absl::string_view first_fields) const {
+  if (parts_.empty())
+    return AppendReadableRecordLine(shard_id, record, first_fields, out);
   for (const Part& part : parts_) {
-    out << part.text;
-    PrintTemplateValue(out, part.verb, shard_id, record);
+    out->append(part.text);
+    AppendTemplateValue(part.verb, shard_id, record, out);
   }
 }
 

@@ -3,13 +3,11 @@
 #ifndef TRIREME_CLIENT_CLI_OUTPUT_RECORD_FORMAT_H_
 #define TRIREME_CLIENT_CLI_OUTPUT_RECORD_FORMAT_H_
 
-#include <ostream>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "client/cli/output/format.h"
 #include "client/user_record.h"
 
 namespace trireme::cli {
@@ -19,11 +17,10 @@ class RecordFormat {
   // "json", "raw" or a template. Errors: InvalidArgument.
   static absl::StatusOr<RecordFormat> Parse(absl::string_view text);
 
-  // `shard_id` may be empty. The JSON format starts with the fields of `extra`,
-  // which is an object; the other formats ignore it.
-  void Print(std::ostream& out, absl::string_view shard_id,
-             const client::UserRecord& record,
-             const Json& extra = Json::object()) const;
+  // `shard_id` may be empty. The JSON format starts with `first_fields`, each
+  // of which ends with a comma. The other formats ignore them.
+  void Append(absl::string_view shard_id, const client::UserRecord& record,
+              std::string* out, absl::string_view first_fields = "") const;
 
  private:
   // Literal text, followed by one value of the record.
@@ -42,6 +39,7 @@ was written, other text becomes a string in Data, and binary data goes into
 DataBase64. --format raw prints the data and a line break. A template may use:
   %s  data              %k  partition key     %S  size of the data in bytes
   %p  shard ID          %o  sequence number   %T  arrival time in Unix ms
+  %h  headers as NAME=VALUE,NAME=VALUE, with base64:VALUE if not printable
   %%  percent sign      \n \r \t \0 \\
 )";
 

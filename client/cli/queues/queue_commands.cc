@@ -10,12 +10,14 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "client/cli/output/record_format.h"
+#include "client/cli/output/record_text.h"
 #include "client/cli/output/standard_output.h"
 #include "client/cli/output/table.h"
 #include "client/cli/queues/drained_backlog.h"
 #include "client/cli/queues/queue_worker.h"
 #include "client/cli/session/commands.h"
 #include "client/cli/session/conclude.h"
+#include "client/internal/format/aggregation.h"
 #include "client/unpack_queue_record.h"
 #include "proto/queue_limits.h"
 
@@ -206,9 +208,13 @@ void PrintJob(Session& session, const v1::QueueRecord& record,
   std::ostream& out = session.console().out;
   if (options.format.has_value()) {
     job.position.sequence_number = record.sequence_number();
-    return options.format->Print(out, /*shard_id=*/"", job,
-                                 {{"ReceiptHandle", record.receipt_handle()},
-                                  {"ReceiveCount", record.receive_count()}});
+    const std::string first_fields = absl::StrCat(
+        R"("ReceiptHandle":)", Dump(record.receipt_handle(), false),
+        R"(,"ReceiveCount":)", record.receive_count(), ",");
+    std::string text;
+    options.format->Append(/*shard_id=*/"", job, &text, first_fields);
+    out << text;
+    return;
   }
   if (!session.json()) {
     out << job.data << "\n";
@@ -221,7 +227,14 @@ void PrintJob(Session& session, const v1::QueueRecord& record,
                {"ReceiveCount", record.receive_count()}};
   if (job.aggregated)
     json["SubSequenceNumber"] = job.position.sub_sequence_number;
-  out << Dump(json, false) << "\n";
+  std::string line = Dump(json, false);
+  if (!job.headers.empty()) {
+    line.back() = ',';
+    line.append(R"("Headers":)");
+    AppendHeadersJson(job.headers, &line);
+    line.push_back('}');
+  }
+  out << line << "\n";
 }
 
 void PrintReceived(Session& session, const v1::QueueRecord& record,
@@ -241,6 +254,7 @@ void PrintReceived(Session& session, const v1::QueueRecord& record,
   client::UserRecord stored;
   stored.partition_key = record.partition_key();
   stored.data = record.data();
+  stored.headers = client::CopyHeaders(record.headers());
   PrintJob(session, record, stored, options);
 }
 
@@ -345,8 +359,9 @@ Each user record of an aggregated record is a job. If one of them fails, all
 jobs of that record are retried.
 
 The environment has TRIREME_QUEUE, TRIREME_PARTITION_KEY, TRIREME_RECEIVE_COUNT,
-TRIREME_SEQUENCE_NUMBER and TRIREME_SUB_SEQUENCE_NUMBER. The output of PROGRAM
-goes to standard output.
+TRIREME_SEQUENCE_NUMBER, TRIREME_SUB_SEQUENCE_NUMBER and TRIREME_HEADERS, which
+is a JSON array of {"Name":"…","Value":"BASE64"}. The output of PROGRAM goes to
+standard output.
 
 Ctrl-C finishes the jobs that were received. A second Ctrl-C exits immediately.
 
@@ -421,8 +436,8 @@ Examples:
 )";
 constexpr char kQueueReceiveFooter[] = R"(
 Without --acknowledge, the records are delivered again when their visibility
-timeout ends. --output json and --format json show their receipt handles.
-`trireme get --help` describes the formats; a queue has no %p or %T.
+timeout ends. --output json and --format json show their receipt handles and
+headers. `trireme get --help` describes the formats; a queue has no %p or %T.
 
 Examples:
   trireme queue receive jobs --acknowledge

@@ -14,11 +14,13 @@
 #include "absl/time/clock.h"
 #include "client/cli/output/exit_code.h"
 #include "client/cli/output/format.h"
+#include "client/cli/output/record_text.h"
 #include "client/cli/output/standard_output.h"
 #include "client/cli/queues/drained_backlog.h"
 #include "client/cli/queues/job_process.h"
 #include "client/cli/queues/queue_leases.h"
 #include "client/error.h"
+#include "client/internal/format/aggregation.h"
 #include "client/status_macros.h"
 #include "client/unpack_queue_record.h"
 #include "proto/queue_limits.h"
@@ -33,6 +35,9 @@ constexpr uint32_t kQueueTimeoutSecondsMin = 3;
 // No valid key is longer, but an aggregate can hold one that is too long for
 // the environment of a process.
 constexpr size_t kKeyVariableBytesMax = 1'024;
+// Linux rejects a variable of this size. Headers reach it only if their names
+// consist of control characters, each of which takes six bytes in JSON.
+constexpr size_t kVariableBytesLimit = 128 << 10;
 
 // The main thread receives, and `concurrency` threads run the jobs. A job is a
 // user record. A queue record is acknowledged once all its jobs have succeeded.
@@ -187,6 +192,7 @@ class QueueWorker {
     job.position.sequence_number = record.sequence_number();
     job.partition_key = record.partition_key();
     job.data = record.data();
+    job.headers = client::CopyHeaders(record.headers());
     return std::vector<client::UserRecord>{std::move(job)};
   }
 
@@ -232,6 +238,16 @@ class QueueWorker {
   bool RunJob(const Job& job) {
     const client::RecordPosition& position = job.record.position;
     const uint32_t attempt = job.from->record.receive_count();
+    const auto fail = [&](absl::string_view why) {
+      Report(absl::StrCat("job ", position.sequence_number, ":",
+                          position.sub_sequence_number, " failed in attempt ",
+                          attempt, ": ", why));
+      return false;
+    };
+    std::string headers = "TRIREME_HEADERS=";
+    AppendHeadersJson(job.record.headers, &headers);
+    if (headers.size() >= kVariableBytesLimit)
+      return fail("its headers are too large for TRIREME_HEADERS");
     const absl::StatusOr<JobOutcome> outcome = RunJobProcess(
         command_,
         {"TRIREME_QUEUE=" + options_.queue,
@@ -240,7 +256,7 @@ class QueueWorker {
                       position.sub_sequence_number),
          "TRIREME_PARTITION_KEY=" +
              job.record.partition_key.substr(0, kKeyVariableBytesMax),
-         absl::StrCat("TRIREME_RECEIVE_COUNT=", attempt)},
+         absl::StrCat("TRIREME_RECEIVE_COUNT=", attempt), headers},
         job.record.data, options_.job_timeout,
         [this](absl::string_view lines) { (void)Print(lines); });
     // These faults are the worker's. Continuing would turn good jobs into dead
@@ -254,13 +270,10 @@ class QueueWorker {
       return false;
     }
     if (outcome->ok()) return true;
-    Report(absl::StrCat(
-        "job ", position.sequence_number, ":", position.sub_sequence_number,
-        " failed in attempt ", attempt, ": ",
-        outcome->timed_out
-            ? "it ran longer than " + absl::FormatDuration(options_.job_timeout)
-            : outcome->end.ToString()));
-    return false;
+    return fail(outcome->timed_out
+                    ? "it ran longer than " +
+                          absl::FormatDuration(options_.job_timeout)
+                    : outcome->end.ToString());
   }
 
   void Finish(Received& from, bool has_succeeded) {

@@ -13,8 +13,10 @@
 #include "client/cli/records/user_records.h"
 #include "client/cli/session/commands.h"
 #include "client/cli/session/conclude.h"
+#include "client/cli/session/freed_memory.h"
 #include "client/error.h"
 #include "client/shard_reader.h"
+#include "client/status_macros.h"
 
 namespace trireme::cli {
 namespace {
@@ -24,33 +26,34 @@ struct GetOptions {
   bool follow = false;
 };
 
-// Reads shard after shard to the newest record and prints. A shard that is
-// empty costs two round trips: so many of the next ones are asked while one is
-// printed.
+// Reads shard after shard to the newest record and prints. Another thread
+// fetches and decompresses the next page while one is printed. A shard that is
+// empty costs two round trips, so the first pages of several are fetched early.
 class Printout {
  public:
   Printout(Session& session, client::Client& client, const TailOptions& what,
-           const v1::StartingPosition& from, UserRecords user_records)
+           const v1::StartingPosition& from, UserRecords& user_records)
       : session_(session),
         client_(client),
         what_(what),
         from_(from),
-        left_(what.limit == 0 ? UINT64_MAX : what.limit),
-        user_records_(std::move(user_records)),
-        printer_(session, what.format),
+        printer_(session, what.format,
+                 what.deaggregate ? &user_records : nullptr, what.limit),
         progress_(session.console(), "get", 0) {}
 
   absl::Status Print(const std::vector<std::string>& shards) {
     // Ends the questions under way, should this end early.
     std::list<Shard> asked;
     auto next = shards.begin();
-    while (left_ > 0) {
+    while (printer_.left() > 0) {
       while (asked.size() < kShardsAsked && next != shards.end()) {
-        asked.emplace_back(client_, what_.stream, *next++, from_, left_);
+        Shard& shard =
+            asked.emplace_back(client_, what_.stream, *next++, from_);
+        shard.Fetch(&shard.first_page,
+                    std::min(printer_.left(), kFirstPageRecordsMax));
       }
       if (asked.empty()) break;
-      const absl::Status status = PrintShard(asked.front());
-      if (!status.ok()) return status;
+      CLIENT_RETURN_IF_ERROR(PrintShard(asked.front()));
       asked.pop_front();
     }
     return absl::OkStatus();
@@ -62,62 +65,56 @@ class Printout {
   // What the pages may hold that wait for their turn.
   static constexpr uint64_t kFirstPageRecordsMax = 1'000;
 
-  using Page = absl::StatusOr<v1::GetRecordsResponse>;
   struct Shard {
     Shard(client::Client& client, const std::string& stream,
-          const std::string& shard, const v1::StartingPosition& from,
-          uint64_t records_max)
-        : id(shard),
-          reader(client, stream, shard, from),
-          first_page(std::async(std::launch::async, [this, records_max] {
-            return reader.Next(
-                static_cast<int>(std::min(records_max, kFirstPageRecordsMax)));
-          })) {}
+          const std::string& shard, const v1::StartingPosition& from)
+        : id(shard), reader(client, stream, shard, from) {}
+
+    // The reader and the page belong to another thread until `fetched` is
+    // ready.
+    void Fetch(client::ViewPage* page, uint64_t records_max) {
+      const int limit =
+          static_cast<int>(std::min(records_max, kPageRecordsMax));
+      fetched = std::async(std::launch::async, [this, page, limit] {
+        return reader.Read(page, limit);
+      });
+    }
 
     const std::string id;
-    client::ShardReader reader;  // The first page's until that is there.
-    std::future<Page> first_page;
+    client::ShardReader reader;
+    client::ViewPage first_page;
+    std::future<absl::Status>
+        fetched;  // Last, because it waits for the thread.
   };
 
   absl::Status PrintShard(Shard& shard) {
-    for (Page page = shard.first_page.get();;) {
-      if (!page.ok()) return page.status();
-      PrintPage(shard.id, *page);
-      absl::Status written = printer_.Flush();
-      if (!written.ok()) return written;
+    const client::ViewPage* page = &shard.first_page;
+    for (size_t turn = 0;; ++turn) {
+      CLIENT_RETURN_IF_ERROR(shard.fetched.get());
+      const bool is_last = shard.reader.at_end() || shard.reader.caught_up();
+      client::ViewPage* const next = &pages_[turn % 2];
+      if (!is_last && printer_.left() > page->records.size())
+        shard.Fetch(next, printer_.left() - page->records.size());
+      CLIENT_RETURN_IF_ERROR(PrintPage(shard.id, *page));
       if (session_.interrupt().cancelled()) return absl::CancelledError();
-      if (left_ == 0 || shard.reader.at_end() || shard.reader.caught_up()) {
-        return absl::OkStatus();
-      }
-      page =
-          shard.reader.Next(static_cast<int>(std::min(left_, kPageRecordsMax)));
+      if (is_last || printer_.left() == 0) return absl::OkStatus();
+      // An aggregate may have had no user record to print.
+      if (!shard.fetched.valid()) shard.Fetch(next, printer_.left());
+      page = next;
     }
   }
 
-  void PrintPage(const std::string& shard, const v1::GetRecordsResponse& page) {
-    if (page.skipped_expired_records())
+  absl::Status PrintPage(const std::string& shard,
+                         const client::ViewPage& page) {
+    if (page.response.skipped_expired_records())
       Warn(session_, absl::StrCat(shard, ": ", client::kRecordsSkippedText));
-    for (const v1::Record& record : page.records()) {
-      if (!what_.deaggregate) {
-        PrintOne(shard, record);
-        continue;
-      }
-      for (const auto& user_record : user_records_.In(shard, record)) {
-        PrintOne(shard, user_record);
-      }
-    }
+    printer_.Print(shard, page.records);
     if (!session_.console().out_is_terminal) {
-      progress_.Update(done_,
-                       absl::StrCat(Counted(done_, "record"), ", ", shard));
+      const uint64_t done = printer_.printed();
+      progress_.Update(done,
+                       absl::StrCat(Counted(done, "record"), ", ", shard));
     }
-  }
-
-  template <typename Record>
-  void PrintOne(const std::string& shard, const Record& record) {
-    if (left_ == 0) return;
-    printer_.Print(shard, record);
-    --left_;
-    ++done_;
+    return printer_.Flush();
   }
 
   // Set at construction.
@@ -126,9 +123,7 @@ class Printout {
   const TailOptions& what_;
   const v1::StartingPosition& from_;
 
-  uint64_t left_;
-  uint64_t done_ = 0;
-  UserRecords user_records_;
+  client::ViewPage pages_[2];  // One is printed while the other is fetched.
   RecordPrinter printer_;
   Progress progress_;
 };
@@ -161,8 +156,9 @@ int Get(Session& session, const GetOptions& options) {
         user_records.Learn(**client, options.what.stream, listed);
     if (!learned.ok()) return session.Fail(learned);
   }
+  KeepFreedMemory();
   const absl::Status status =
-      Printout(session, **client, options.what, *from, std::move(user_records))
+      Printout(session, **client, options.what, *from, user_records)
           .Print(shards);
   return status.ok() ? static_cast<int>(kExitOk) : session.Fail(status);
 }
@@ -174,8 +170,9 @@ void AddGetCommand(CLI::App& app, Session& session) {
       "get", "Print the stored records of a stream and exit");
   get->footer(absl::StrCat(R"(
 Reads one shard after another, each up to its newest record. The default table
-shows data that is not printable text as base64:DATA. --output json prints one
-object per line, with Data always in base64.
+shows data that is not printable text as base64:DATA, and any headers after it
+as [NAME=VALUE]. --output json prints one object per line, with Data and the
+values of Headers always in base64.
 )",
                            kRecordFormatHelp, R"(
 Examples:

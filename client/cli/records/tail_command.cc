@@ -17,6 +17,7 @@
 #include "client/cli/records/user_records.h"
 #include "client/cli/session/commands.h"
 #include "client/cli/session/conclude.h"
+#include "client/cli/session/freed_memory.h"
 #include "client/error.h"
 #include "client/subscriber.h"
 
@@ -41,7 +42,8 @@ class Tail {
         options_(options),
         consumer_arn_(std::move(consumer_arn)),
         user_records_(std::move(user_records)),
-        printer_(session, options.format),
+        printer_(session, options.format,
+                 options.deaggregate ? &user_records_ : nullptr, options.limit),
         on_interrupt_(session.interrupt(), [this] { Interrupt(); }) {}
 
   absl::Status Run(const Shards& shards, const v1::StartingPosition& from) {
@@ -152,8 +154,8 @@ class Tail {
     options.consumer_arn = consumer_arn_;
     options.shard_id = shard;
     options.from = from;
-    options.on_event = [this, shard](const auto& event) {
-      OnEvent(shard, event);
+    options.on_views = [this, shard](const auto& event, const auto& records) {
+      OnEvent(shard, event, records);
     };
     options.on_interruption = [this, shard](const absl::Status& status) {
       OnInterruption(shard, status);
@@ -162,24 +164,17 @@ class Tail {
     subscribers_.emplace_back(client_, std::move(options));
   }
 
-  void OnEvent(const std::string& shard,
-               const v1::SubscribeToShardEvent& event) {
+  void OnEvent(const std::string& shard, const v1::SubscribeToShardEvent& event,
+               const client::RecordViews& records) {
     absl::MutexLock lock(&mu_);
     OnConnected(shard);
     if (event.skipped_expired_records())
       Warn(session_, absl::StrCat(shard, ": ", client::kRecordsSkippedText));
-    for (const v1::Record& record : event.records()) {
-      if (!options_.deaggregate) {
-        PrintOne(shard, record);
-        continue;
-      }
-      for (const auto& user_record : user_records_.In(shard, record)) {
-        PrintOne(shard, user_record);
-      }
-    }
+    if (!ends_) printer_.Print(shard, records);
+    ends_ |= printer_.left() == 0;
     error_.Update(printer_.Flush());
     // After the flush, because a slow reader of the output is not idleness.
-    if (!event.records().empty()) {
+    if (!records.empty()) {
       last_record_ = absl::Now();
       has_resubscribed_ = false;
     }
@@ -197,14 +192,6 @@ class Tail {
       // Else the end of the other parent will name it again.
       if (ParentsEnded(child)) to_follow_.insert(child.shard_id());
     }
-  }
-
-  template <typename Record>
-  void PrintOne(const std::string& shard, const Record& record)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    if (ends_) return;
-    printer_.Print(shard, record);
-    ends_ = ++printed_ == options_.limit;
   }
 
   // No record of a child before the ends of both its parents, also of one that
@@ -267,7 +254,6 @@ class Tail {
   UserRecords user_records_ ABSL_GUARDED_BY(mu_);
   RecordPrinter printer_ ABSL_GUARDED_BY(mu_);
   absl::Time last_record_ ABSL_GUARDED_BY(mu_) = absl::Now();
-  uint64_t printed_ ABSL_GUARDED_BY(mu_) = 0;
   bool has_resubscribed_ ABSL_GUARDED_BY(mu_) = false;  // Since last_record_.
   // The earliest time at which the new subscriptions can deliver an event.
   absl::Time confirmable_at_ ABSL_GUARDED_BY(mu_) = absl::InfinitePast();
@@ -345,6 +331,7 @@ int RunTail(Session& session, const TailOptions& options) {
         user_records.Learn(**client, options.stream, listed);
     if (!learned.ok()) return session.Fail(learned);
   }
+  KeepFreedMemory();
   Tail tail(session, **client, options, std::move(consumer_arn),
             std::move(user_records));
   const absl::Status status = tail.Run(shards, *from);

@@ -3,6 +3,7 @@
 #include "client/cli/output/format.h"
 #include "client/internal/format/aggregation.h"
 #include "client/unpack.h"
+#include "proto/common/records/compressed_record.h"
 
 namespace trireme::cli {
 
@@ -31,8 +32,14 @@ void UserRecords::Learn(const std::string& shard_id,
   }
 }
 
-std::vector<client::UserRecord> UserRecords::In(const std::string& shard_id,
-                                                const v1::Record& record) {
+bool UserRecords::MayBePacked(const client::RecordView& record) {
+  return MayBeAggregated(record.data()) || MayBeCompressed(record.data());
+}
+
+std::vector<client::UserRecord> UserRecords::In(
+    const std::string& shard_id, const client::RecordView& view) {
+  v1::Record record;
+  view.CopyTo(&record);
   const auto known = ranges_.find(shard_id);
   const client::HashKeyRange* const range =
       known == ranges_.end() ? nullptr : &known->second;

@@ -11,6 +11,7 @@
 #include "client/cli/output/console.h"
 #include "client/client_class.h"
 #include "client/hash_key.h"
+#include "client/record_views.h"
 #include "client/user_record.h"
 #include "trireme/v1/records.pb.h"
 #include "trireme/v1/streams.pb.h"
@@ -30,10 +31,12 @@ class UserRecords {
   // Another shard of it.
   void Learn(const v1::ChildShard& shard);
 
+  // If not, In would return the record as it is.
+  static bool MayBePacked(const client::RecordView& record);
   // What the record holds, decompressed. One that cannot be is given as it is,
   // and said so.
   std::vector<client::UserRecord> In(const std::string& shard_id,
-                                     const v1::Record& record);
+                                     const client::RecordView& view);
 
  private:
   void Learn(const std::string& shard_id, const v1::HashKeyRange& range);

@@ -48,8 +48,11 @@ TEST_F(ConsumeCliTest, AProgramAcknowledgesWhatItWasGiven) {
 
 TEST_F(ConsumeCliTest, AProgramThatOnlyReadsIsTakenAtThat) {
   MakeStream(1);
-  for (const char* data : {"a", "b"}) Put(data);
+  Put("a");
+  ASSERT_EQ(Run({"put", "s", "--key", "k", "--data", "b", "--header", "h=1"}),
+            kExitOk);
   ASSERT_EQ(Run({"get", "s", "--output", "json"}), kExitOk);
+  EXPECT_THAT(out_, HasSubstr(R"("Headers":[{"Name":"h","Value":"MQ=="}])"));
   const std::string records = out_;
   ASSERT_EQ(
       ConsumeAll({"--ack", "read", "--poll", "--output", "json", "--", "cat"}),

@@ -61,6 +61,31 @@ TEST_F(RecordFormatTest, TailPrintsUserRecordsAndOverridesOutput) {
   EXPECT_EQ(out_, "a\nb\n");
 }
 
+TEST_F(RecordFormatTest, EveryFormatButRawShowsHeaders) {
+  ASSERT_EQ(Run({"put", "s", "--key", "k", "--data", "x", "--header", "a=1",
+                 "--header", "b=\n"}),
+            kExitOk)
+      << err_;
+  const auto printed = [&](const char* command, const char* option,
+                           const char* value) {
+    EXPECT_EQ(Run({command, "s", "--from", "earliest", "--limit", "1", option,
+                   value}),
+              kExitOk)
+        << err_;
+    return out_;
+  };
+  for (const char* command : {"get", "tail"}) {
+    EXPECT_THAT(printed(command, "--output", "table"),
+                EndsWith("  x  [a=1,b=base64:Cg==]\n"));
+    EXPECT_THAT(printed(command, "--output", "json"),
+                HasSubstr(R"("Headers":[{"Name":"a","Value":"MQ=="},)"));
+    EXPECT_THAT(printed(command, "--format", "json"),
+                HasSubstr(R"("Headers":[{"Name":"a","Value":"1"},)"));
+    EXPECT_EQ(printed(command, "--format", "%h"), "a=1,b=base64:Cg==");
+    EXPECT_EQ(printed(command, "--format", "raw"), "x\n");
+  }
+}
+
 TEST_F(RecordFormatTest, AnUnknownFormatIsAUsageError) {
   for (const char* format : {"yaml", "%x", "%s%", "%s\\q", "%s\\"}) {
     EXPECT_EQ(Run({"get", "s", "--format", format}), kExitUsage) << format;

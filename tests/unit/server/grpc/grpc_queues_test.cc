@@ -82,6 +82,23 @@ TEST_F(GrpcQueuesTest, ARecordIsReceivedUntilItIsAcknowledged) {
   EXPECT_TRUE(Receive({"--dead-letters"}).is_null());
 }
 
+TEST_F(GrpcQueuesTest, AReceiverGetsARecordsHeaders) {
+  MakeQueue();
+  v1::PutRecordRequest request;
+  request.set_stream_name("s");
+  request.set_partition_key("k");
+  request.add_headers()->set_name("a");
+  request.mutable_headers(0)->set_value("1");
+  grpc::ClientContext context;
+  v1::PutRecordResponse response;
+  ASSERT_TRUE(records_->PutRecord(&context, request, &response).ok());
+  const auto expected =
+      nlohmann::json::parse(R"([{"Name": "a", "Value": "MQ=="}])");
+  EXPECT_EQ(AwaitRecord()["Headers"], expected);
+  node_.clock.Advance(absl::Seconds(30));
+  EXPECT_EQ(Receive({"--deaggregate"})["Headers"], expected);
+}
+
 TEST_F(GrpcQueuesTest, WhatNobodyGotIsGivenToOthersAtOnce) {
   MakeQueue();
   grpc::ClientContext context;

@@ -70,6 +70,23 @@ TEST(EventWriterTest, AnEventHasLambdasShape) {
       "isFinalInvokeForWindow": true, "isWindowTerminatedEarly": false})"));
 }
 
+TEST(EventWriterTest, HeadersAreAnAdditionalFieldThatCountsTowardTheLimit) {
+  client::BatchOptions options;
+  Events().LimitBatches(options);
+  auto records = NumberedRecords(1);
+  const auto spare_bytes = [&] {
+    return options.record_bytes(records[0]) -
+           EventOf({"s", "x", records}).size();
+  };
+  const uint64_t without_headers = spare_bytes();
+  records[0].headers = {{"a\n", "\xFF"}, {"b", ""}};
+  EXPECT_EQ(spare_bytes(), without_headers);
+  const Parsed event = Parsed::parse(EventOf({"s", "x", records}));
+  EXPECT_EQ(event["Records"][0]["kinesis"]["headers"],
+            Parsed::parse(R"([{"name": "a\n", "value": "/w=="},
+                              {"name": "b", "value": ""}])"));
+}
+
 TEST(EventWriterTest, ARecordTakesNoMoreThanItCountsFor) {
   client::BatchOptions options;
   Events().LimitBatches(options);

@@ -1,0 +1,16 @@
+// Base64 for the code that runs for each record.
+#ifndef TRIREME_CLIENT_CLI_OUTPUT_BASE64_H_
+#define TRIREME_CLIENT_CLI_OUTPUT_BASE64_H_
+
+#include <string>
+
+#include "absl/strings/string_view.h"
+
+namespace trireme::cli {
+
+// Appends what absl::Base64Escape returns, but faster.
+void AppendBase64(absl::string_view bytes, std::string* out);
+
+}  // namespace trireme::cli
+
+#endif  // TRIREME_CLIENT_CLI_OUTPUT_BASE64_H_
