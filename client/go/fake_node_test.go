@@ -9,8 +9,11 @@ import (
 	"strconv"
 	"testing"
 
+	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
 
 	pb "trireme.dev/trireme/triremev1"
 )
@@ -50,6 +53,11 @@ func check(t testing.TB, err error) {
 	}
 }
 
+func rejection(reason, message string) error {
+	rejected, _ := status.New(codes.FailedPrecondition, message).WithDetails(&errdetails.ErrorInfo{Reason: reason})
+	return rejected.Err()
+}
+
 // numberOf returns the sequence number of a shard's record.
 func numberOf(place int) string {
 	number := new(big.Int).Lsh(big.NewInt(int64(place)), 80)
@@ -87,7 +95,8 @@ func (n *fakeNode) PutRecordsStream(call pb.Records_PutRecordsStreamServer) erro
 	if n.isOld == nil || !n.isOld() {
 		headers.Set("trireme-encoded-records", "1")
 	}
-	for err := call.SendHeader(headers); err == nil; {
+	_ = call.SendHeader(headers) // If it fails, so does Recv.
+	for {
 		request, err := call.Recv()
 		if err != nil {
 			return err
@@ -98,7 +107,6 @@ func (n *fakeNode) PutRecordsStream(call pb.Records_PutRecordsStreamServer) erro
 		}
 		_ = call.Send(response) // The next Recv fails too.
 	}
-	return nil
 }
 
 func (n *fakeNode) SubscribeToShard(request *pb.SubscribeToShardRequest, call pb.Records_SubscribeToShardServer) error {

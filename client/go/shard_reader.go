@@ -204,7 +204,7 @@ func (d *delivery) addEvent(event *pb.SubscribeToShardEvent) error {
 }
 
 func (d *delivery) badBlock(message *pb.RecordBlock, why error) error {
-	return &Error{Reason: "DataLoss", Message: fmt.Sprintf("the block at %s in %s of %s is corrupt: %v",
+	return &Error{Reason: "CorruptBlock", Message: fmt.Sprintf("the block at %s in %s of %s is corrupt: %v",
 		message.FirstSequenceNumber, d.shardID, d.stream, why)}
 }
 

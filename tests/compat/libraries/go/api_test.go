@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"reflect"
 	"slices"
 	"strconv"
 	"testing"
@@ -57,6 +58,14 @@ func TestStreamsAndStubs(t *testing.T) {
 	expect(t, err, trireme.ErrInvalidArgument)
 }
 
+// headersOf gives every third record headers.
+func headersOf(place int) []trireme.Header {
+	if place%3 != 0 {
+		return nil
+	}
+	return []trireme.Header{{Name: "place", Value: []byte(strconv.Itoa(place))}, {Name: "place", Value: []byte{0, 255}}}
+}
+
 func TestARecordThatIsTooLargeFailsAlone(t *testing.T) {
 	const count, large = 6001, 3000
 	ctx, client := setUp(t)
@@ -69,7 +78,7 @@ func TestARecordThatIsTooLargeFailsAlone(t *testing.T) {
 			buffer = make([]byte, 2<<20)
 		}
 		note := func(result trireme.PutResult, _ error) { results[i] = result }
-		expect(t, producer.Put(ctx, trireme.Message{Key: "k", Data: buffer}, note), nil)
+		expect(t, producer.Put(ctx, trireme.Message{Key: "k", Data: buffer, Headers: headersOf(i)}, note), nil)
 	}
 	failed, _ := errors.AsType[*trireme.DeliveryError](producer.Close(ctx))
 	if failed == nil || failed.Count != 1 || !errors.Is(failed, trireme.ErrInvalidArgument) {
@@ -83,7 +92,8 @@ func TestARecordThatIsTooLargeFailsAlone(t *testing.T) {
 			continue
 		}
 		record := must(subscriber.Next(ctx))
-		if string(record.Data) != strconv.Itoa(i) || record.SequenceNumber != result.SequenceNumber {
+		if string(record.Data) != strconv.Itoa(i) || record.SequenceNumber != result.SequenceNumber ||
+			!reflect.DeepEqual(record.Headers, headersOf(i)) {
 			t.Fatalf("record %d is %v, and its result is %v", i, record, result)
 		}
 	}

@@ -27,7 +27,8 @@ func putLines(ctx context.Context, producer *trireme.Producer) (err error) {
 
 func upload(ctx context.Context, client *trireme.Client, stream string, arguments []string) error {
 	timeout := must(time.ParseDuration(arguments[0] + "ms"))
-	producer := client.NewProducer(stream, &trireme.ProducerOptions{DeliveryTimeout: timeout})
+	// The scenarios count the bytes on the link.
+	producer := client.NewProducer(stream, &trireme.ProducerOptions{DeliveryTimeout: timeout, DisableCompression: true})
 	return errors.Join(putLines(ctx, producer), producer.Close(ctx))
 }
 
