@@ -69,8 +69,8 @@ class BacklogReader {
       options.stream_name = stream;
       options.shard_id = shard;
       options.from = client::FromTrimHorizon();
-      options.on_event = [this](const v1::SubscribeToShardEvent& event) {
-        records_ += static_cast<uint64_t>(event.records_size());
+      options.on_views = [this](const auto&, const auto& records) {
+        records_ += records.size();
       };
       subscribers_.emplace_back(cluster.client(), std::move(options));
     }

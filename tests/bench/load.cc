@@ -211,7 +211,7 @@ int64_t SteadyNow() {
       .count();
 }
 
-int64_t SentAt(const std::string& data) {
+int64_t SentAt(absl::string_view data) {
   int64_t sent_at = 0;
   if (data.size() >= sizeof(sent_at)) {
     std::memcpy(&sent_at, data.data(), sizeof(sent_at));

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "trireme/v1/records.pb.h"
 
 namespace trireme::bench {
@@ -70,7 +71,7 @@ LoadResult RunPaced(const Channels& channels, const PacedLoad& load,
                     double seconds);
 
 // When the record was handed to gRPC by RunPaced.
-int64_t SentAt(const std::string& data);
+int64_t SentAt(absl::string_view data);
 
 }  // namespace trireme::bench
 

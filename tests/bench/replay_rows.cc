@@ -32,12 +32,6 @@ struct Slice {
   absl::Time to;  // Excluded.
 };
 
-absl::Time ArrivalOf(const v1::Record& record) {
-  const auto& time = record.approximate_arrival_timestamp();
-  return absl::FromUnixSeconds(time.seconds()) +
-         absl::Nanoseconds(time.nanos());
-}
-
 // A registered consumer that reads a slice of a shard, as fast as it is pushed
 // or at the pace of a Kinesis consumer.
 class SliceReader {
@@ -49,8 +43,8 @@ class SliceReader {
     options.consumer_arn = arn;
     options.shard_id = shard;
     options.from = client::FromTime(slice.from);
-    options.on_event = [this](const v1::SubscribeToShardEvent& event) {
-      OnEvent(event);
+    options.on_views = [this](const auto& event, const auto& views) {
+      OnEvent(event, views);
     };
     absl::MutexLock lock(&mu_);  // Its thread may be faster.
     subscriber_ =
@@ -65,11 +59,12 @@ class SliceReader {
   }
 
  private:
-  void OnEvent(const v1::SubscribeToShardEvent& event) {
+  void OnEvent(const v1::SubscribeToShardEvent& event,
+               const client::RecordViews& views) {
     uint64_t records = 0;
     bool done = event.millis_behind_latest() == 0;
-    for (const v1::Record& record : event.records()) {
-      if (ArrivalOf(record) >= slice_.to) {
+    for (const client::RecordView& record : views) {
+      if (record.approximate_arrival_timestamp() >= slice_.to) {
         done = true;
         break;
       }

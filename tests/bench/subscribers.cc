@@ -14,16 +14,16 @@ constexpr absl::Duration kSubscribersPatience = absl::Seconds(30);
 
 Subscribers::Subscribers(client::Client& client, const std::string& stream,
                          const std::vector<Wanted>& wanted,
-                         uint32_t record_bytes)
-    : record_bytes_(record_bytes) {
+                         uint32_t record_bytes, Timing timing)
+    : record_bytes_(record_bytes), timing_(timing) {
   for (const Wanted& one : wanted) {
     client::SubscriberOptions options;
     options.stream_name = stream;
     options.consumer_arn = one.consumer_arn;
     options.shard_id = one.shard;
     options.from = client::FromTrimHorizon();
-    options.on_event = [this](const v1::SubscribeToShardEvent& event) {
-      OnEvent(event);
+    options.on_views = [this](const auto&, const auto& records) {
+      OnRecords(records);
     };
     subscribers_.push_back(
         std::make_unique<client::Subscriber>(client, std::move(options)));
@@ -54,13 +54,14 @@ double Subscribers::bytes() {
   return static_cast<double>(records_) * record_bytes_;
 }
 
-void Subscribers::OnEvent(const v1::SubscribeToShardEvent& event) {
+void Subscribers::OnRecords(const client::RecordViews& records) {
   const int64_t now = SteadyNow();
   absl::MutexLock lock(&mu_);
-  for (const v1::Record& record : event.records()) {
+  for (const client::RecordView& record : records) {
     if (record.data().size() != record_bytes_) continue;
     ++records_;
     last_ = now;
+    if (timing_ == Timing::kNone) continue;
     latencies_ms_.push_back(static_cast<double>(now - SentAt(record.data())) /
                             1e6);
   }

@@ -21,10 +21,14 @@ class Subscribers {
     std::string consumer_arn;  // Empty: none is registered.
   };
 
+  // The records of a backlog have no latency worth keeping.
+  enum class Timing { kEachRecord, kNone };
+
   // Counts records of that size only: not the short ones that opened the
   // shards. `client` must outlive them.
   Subscribers(client::Client& client, const std::string& stream,
-              const std::vector<Wanted>& wanted, uint32_t record_bytes);
+              const std::vector<Wanted>& wanted, uint32_t record_bytes,
+              Timing timing = Timing::kEachRecord);
 
   // Stops the run if none comes for 30 seconds.
   void AwaitRecords(uint64_t count);
@@ -34,12 +38,14 @@ class Subscribers {
   double bytes();
 
  private:
-  void OnEvent(const v1::SubscribeToShardEvent& event);
+  void OnRecords(const client::RecordViews& records);
   bool Enough() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     return records_ >= awaited_;
   }
 
-  const uint32_t record_bytes_;  // Set at construction.
+  // Set at construction.
+  const uint32_t record_bytes_;
+  const Timing timing_;
 
   absl::Mutex mu_;
   uint64_t records_ ABSL_GUARDED_BY(mu_) = 0;
