@@ -51,6 +51,7 @@ absl::Status Upload(Client& client, const Arguments& arguments) {
   options.stream_name = arguments.at(0);
   options.delivery_timeout = absl::Milliseconds(std::stol(arguments.at(1)));
   options.answer_timeout = options.delivery_timeout;
+  options.compression.reset();
   Producer producer(client, std::move(options));
   for (ProducerRecord record; std::cin >> record.partition_key >> record.data;)
     CLIENT_RETURN_IF_ERROR(producer.Put(record, nullptr));
@@ -117,7 +118,15 @@ absl::Status Forget(Client& client, const Arguments& arguments) {
 
 absl::Status Produce(Client& client, const Arguments& arguments) {
   return PutAll(client, arguments.at(0), [](ProducerRecord* record) {
-    return static_cast<bool>(std::cin >> record->partition_key >> record->data);
+    std::string rest;
+    if (!(std::cin >> record->partition_key >> record->data)) return false;
+    std::getline(std::cin, rest);
+    for (const auto word : absl::StrSplit(rest, ' ', absl::SkipEmpty())) {
+      std::pair<std::string, std::string> header = absl::StrSplit(word, '=');
+      record->headers.push_back(
+          {std::move(header.first), std::move(header.second)});
+    }
+    return true;
   });
 }
 
@@ -171,7 +180,10 @@ class Printer : public RecordProcessor {
                        Checkpointer& checkpointer) override {
     for (const UserRecord& record : batch.records) {
       if (is_done_) return absl::CancelledError("the limit is reached");
-      Say("record", absl::StrCat(record.partition_key, " ", record.data));
+      std::string text = absl::StrCat(record.partition_key, " ", record.data);
+      for (const Header& header : record.headers)
+        absl::StrAppend(&text, " ", header.name, "=", header.value);
+      Say("record", text);
       if (--*left_ != 0) continue;
       is_done_ = true;
       CLIENT_RETURN_IF_ERROR(checkpointer.Checkpoint(record.position));

@@ -23,6 +23,11 @@ def say(*words):
     sys.stdout.flush()
 
 
+def say_record(record):
+    headers = (f"{name}={value.decode()}" for name, value in record.headers)
+    say("record", record.key, record.data.decode(), *headers)
+
+
 def consumer_options(lease_ms):
     return {
         "lease_duration": int(lease_ms) / 1000,
@@ -31,15 +36,22 @@ def consumer_options(lease_ms):
     }
 
 
+def pairs_of(headers):
+    return [one.split("=") for one in headers]
+
+
+def upload_options(timeout_ms):
+    return {"delivery_timeout": int(timeout_ms) / 1000, "compression_level": 0}
+
+
 def produce(client, stream):
     with client.producer(stream) as producer:
-        for line in sys.stdin:
-            key, data = line.split()
-            producer.put(data, key)
+        for key, data, *headers in map(str.split, sys.stdin):
+            producer.put(data, key, headers=pairs_of(headers))
 
 
 def upload(client, stream, timeout_ms):
-    with client.producer(stream, delivery_timeout=int(timeout_ms) / 1000) as producer:
+    with client.producer(stream, **upload_options(timeout_ms)) as producer:
         for key, data in map(str.split, sys.stdin):
             producer.put(data, key)
 
@@ -77,7 +89,7 @@ def consume(client, stream, group, lease_ms, limit):
     with client.consumer(stream, group, **consumer_options(lease_ms)) as consumer:
         signal.signal(signal.SIGTERM, lambda *_: consumer.stop())
         for count, record in enumerate(consumer, start=1):
-            say("record", record.key, record.data.decode())
+            say_record(record)
             if count == int(limit):
                 consumer.stop()
 
@@ -87,7 +99,7 @@ def subscribe(client, stream, positions_file, limit):
     positions = json.loads(path.read_text())
     with client.subscriber(stream, positions=positions) as subscriber:
         for record in itertools.islice(subscriber, int(limit)):
-            say("record", record.key, record.data.decode())
+            say_record(record)
         path.write_text(json.dumps(subscriber.positions()))
 
 
@@ -105,14 +117,12 @@ def bench(client, stream, samples_file, count, key_count):
 
 async def produce_async(client, stream):
     async with client.producer(stream) as producer:
-        for line in sys.stdin:
-            key, data = line.split()
-            await producer.put(data, key)
+        for key, data, *headers in map(str.split, sys.stdin):
+            await producer.put(data, key, headers=pairs_of(headers))
 
 
 async def upload_async(client, stream, timeout_ms):
-    seconds = int(timeout_ms) / 1000
-    async with client.producer(stream, delivery_timeout=seconds) as producer:
+    async with client.producer(stream, **upload_options(timeout_ms)) as producer:
         for key, data in map(str.split, sys.stdin):
             await producer.put(data, key)
 
@@ -137,7 +147,7 @@ async def consume_async(client, stream, group, lease_ms, limit):
     async with client.consumer(stream, group, **consumer_options(lease_ms)) as consumer:
         asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, consumer.stop)
         async for record in consumer:
-            say("record", record.key, record.data.decode())
+            say_record(record)
             count += 1
             if count == int(limit):
                 consumer.stop()

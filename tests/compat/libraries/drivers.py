@@ -2,16 +2,17 @@
 
 Each library has a small program, its driver, with the same commands:
 
-  produce STREAM                         puts each "KEY DATA" line of standard input
+  produce STREAM                         puts each RECORD line of standard input
   consume STREAM GROUP LEASE_MS LIMIT    works until SIGTERM, or for LIMIT records
   subscribe STREAM POSITIONS_FILE LIMIT  reads LIMIT records; C++ does not have it
   bench STREAM SAMPLES_FILE COUNT KEYS   prints the seconds that the puts have taken
-  upload STREAM TIMEOUT_MS               as produce, with that delivery timeout
+  upload STREAM TIMEOUT_MS               as produce, with that timeout, uncompressed
   share STREAM CALLERS                   all put, and then each in turn flushes twice
   forget STREAM ENDING                   as produce, but ignores errors; C++ and Go
   forward STREAM TARGET LIMIT            a handler puts and flushes; only Go
 
-Readers print "record KEY DATA", "lost SHARD" and "expired SHARD".
+A RECORD is "KEY DATA", and for produce and consume also a "NAME=VALUE" for each header.
+Readers print "record RECORD", "lost SHARD" and "expired SHARD".
 """
 
 import collections
@@ -62,7 +63,7 @@ def rounds(first, last, producers=DRIVERS):
 
 
 def lines_of(pairs):
-    return "".join(f"{key} {data}\n" for key, data in pairs)
+    return "".join(" ".join(words) + "\n" for words in pairs)
 
 
 def lines_in(path, kind):

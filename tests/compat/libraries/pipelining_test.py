@@ -6,6 +6,7 @@ A scripted node gives the responses that real nodes give only in rare races.
 import concurrent.futures
 import subprocess
 import sys
+import threading
 import unittest
 
 from drivers import DRIVERS, PYTHON_PATH, lines_of, rounds
@@ -42,12 +43,26 @@ def response_to(request, error="", *, enforces_order=True):
 
 
 class Node(records_pb2_grpc.RecordsServicer, streams_pb2_grpc.StreamsServicer):
+    has_backlog: threading.Event  # The producer has read almost all its input.
+
     def ListShards(self, request, context):
         shards = [{"shard_id": "shardId-000000000000"}]
         return streams_pb2.ListShardsResponse(stream_id="1", shards=shards)
 
     def PutRecords(self, request, context):
+        self.has_backlog.wait()
+        return self.respond(request, context)
+
+    def PutRecordsStream(self, requests, context):
+        context.send_initial_metadata([("trireme-encoded-records", "1")])
+        self.has_backlog.wait()
+        return self.responses_to(requests, context)
+
+    def respond(self, request, context):
         return response_to(request)
+
+    def responses_to(self, requests, context):
+        return map(response_to, requests)
 
 
 class PipeliningTest(unittest.TestCase):
@@ -60,19 +75,26 @@ class PipeliningTest(unittest.TestCase):
         address = f"127.0.0.1:{server.add_insecure_port('127.0.0.1:0')}"
         server.start()
         self.addCleanup(server.stop, None)
-        subprocess.run(
+        node.has_backlog = threading.Event()
+        self.addCleanup(node.has_backlog.set)
+        with subprocess.Popen(
             [*DRIVERS[self.driver], "produce", "orders"],
             env={"TRIREME_ENDPOINT": address, "PYTHONPATH": PYTHON_PATH},
-            input=RECORDS.encode(),
-            check=True,
-            timeout=120,
-        )
+            stdin=subprocess.PIPE,
+        ) as process:
+            try:
+                process.stdin.write(RECORDS.encode())
+                node.has_backlog.set()
+                process.communicate(timeout=120)
+            finally:
+                process.kill()
+        self.assertEqual(process.returncode, 0)
 
     def test_a_node_that_does_not_keep_the_order_gets_one_batch_at_a_time(self):
         streamed = []
 
         class Lagging(Node):
-            def PutRecordsStream(self, requests, context):
+            def responses_to(self, requests, context):
                 for request in requests:
                     streamed.append(is_alone(request))
                     yield response_to(request, enforces_order=False)
@@ -85,11 +107,8 @@ class PipeliningTest(unittest.TestCase):
             def __init__(self, *errors):
                 self.errors, self.releases = list(errors), 0
 
-            def PutRecords(self, request, context):
+            def respond(self, request, context):
                 return response_to(request, self.errors.pop() if self.errors else "")
-
-            def PutRecordsStream(self, requests, context):
-                return map(response_to, requests)
 
             def ReleaseProducer(self, request, context):
                 self.releases += 1
@@ -106,11 +125,11 @@ class PipeliningTest(unittest.TestCase):
         seconds = []
 
         class Timing(Node):
-            def PutRecords(self, request, context):
+            def respond(self, request, context):
                 seconds.append(context.time_remaining())
                 return response_to(request)
 
-            def PutRecordsStream(self, requests, context):
+            def responses_to(self, requests, context):
                 seconds.append(context.time_remaining())
                 return map(response_to, requests)
 
@@ -121,7 +140,7 @@ class PipeliningTest(unittest.TestCase):
         rejected, repeated = [], []
 
         class Resharding(Node):
-            def PutRecordsStream(self, requests, context):
+            def responses_to(self, requests, context):
                 error, may_reject = "", len(rejected) < 2
                 for request in requests:
                     if request.batches and may_reject and not is_alone(request):

@@ -5,7 +5,8 @@ import concurrent.futures
 import subprocess
 import unittest
 
-from drivers import DRIVERS, DriverTest, by_key, lines_in, lines_of, rounds
+from drivers import DRIVERS, DriverTest, by_key, lines_in, lines_of, pairs_in, rounds
+from processes import wait_for
 from slow_link import SlowLink
 
 DENIED = "AccessDeniedException"
@@ -13,15 +14,21 @@ LARGE = "x" * 900_000
 
 
 class ProducersTest(DriverTest):
-    def upload(self, stream, pairs_of, timeout_ms, **link_settings):
-        """Gives each driver a link, and returns the bytes that each has carried."""
+    def start_behind_links(self, command, stream, *arguments, **link_settings):
         user = self.allowed(stream, "PutRecords", "ListShards")
         links, processes = {}, {}
         for name in DRIVERS:
             links[name] = SlowLink(self.cluster.nodes, **link_settings)
             self.addCleanup(links[name].close)
             self.addresses = links[name].addresses
-            processes[name] = self.start(user, name, "upload", stream, timeout_ms)
+            processes[name] = self.start(user, name, command, stream, *arguments)
+        self.addresses = ()
+        return links, processes
+
+    def upload(self, stream, pairs_of, timeout_ms, **link_settings):
+        """Gives each driver a link, and returns the bytes that each has carried."""
+        words = "upload", stream, timeout_ms
+        links, processes = self.start_behind_links(*words, **link_settings)
 
         def run(name):
             processes[name].communicate(lines_of(pairs_of(name)), 45)
@@ -33,6 +40,50 @@ class ProducersTest(DriverTest):
         pairs = [pair for name in DRIVERS for pair in pairs_of(name)]
         self.assertTrue(by_key(self.stored_pairs(stream)) == by_key(pairs))
         return {name: link.bytes for name, link in links.items()}
+
+    def test_batches_are_compressed_and_all_readers_get_what_was_put(self):
+        def large(*names):
+            return [(key, data * 9_000) for key, data in rounds(2, 4, *names)]
+
+        stream = self.new_stream("compressed")
+        workers = self.start_workers(stream)
+        links, producers = self.start_behind_links("produce", stream)
+        # Meanwhile, the producers list the shards.
+        self.feed(producers, 1, 1)
+        count = len(rounds(1, 1))
+        wait_for("the first round", lambda: len(self.stored_pairs(stream)) == count)
+        for name, process in producers.items():
+            process.stdin.write(lines_of(large([name])))
+        self.finish(*producers.values())
+        for name, link in links.items():
+            self.assertLess(link.bytes, len(lines_of(large([name]))) / 4, name)
+        self.assert_all_have(stream, rounds(1, 1) + large())
+        self.stop(*workers.values())
+
+    def test_each_library_reads_the_headers_of_all_others(self):
+        def records(*names):
+            many = [f"n{place}={place}" for place in range(100)]
+            kinds = [], ["trace=größe", "empty=", "trace=2"], [], ["größe=1"], many
+            return [
+                (key, data, *kinds[int(data) % len(kinds)])
+                for key, data in rounds(1, 10, *names)
+            ]
+
+        def by_keys(listed):
+            return by_key((key, rest) for key, *rest in listed)
+
+        stream = "headers"
+        self.root.text("stream create", stream, "--shards", 2, "--wait")
+        workers, producers = self.start_workers(stream), self.start_producers(stream)
+        for name, process in producers.items():
+            process.stdin.write(lines_of(records([name])))
+        self.finish(*producers.values())
+        self.wait_for_pairs(records())
+        self.stop(*workers.values())
+        for name in DRIVERS:
+            read = pairs_in(self.file(name))
+            self.assertTrue(by_keys(read) == by_keys(records()), name)
+        self.assertEqual(by_key(self.stored_pairs(stream)), by_key(rounds(1, 10)))
 
     def test_a_large_record_and_a_backlog_cross_a_slow_link_once(self):
         """Each of them takes longer than the timeouts, which are scaled down."""

@@ -22,7 +22,7 @@ sys.path.insert(0, str(TOP / "client/python/src"))
 import trireme
 import trireme.aio
 import zstandard
-from trireme._records import ALL_HASH_KEYS, unpack
+from trireme._records import ALL_HASH_KEYS, Unpacker
 from trireme.v1 import records_pb2, records_pb2_grpc, streams_pb2, streams_pb2_grpc
 from trireme.v1.aggregated_record_pb2 import AggregatedRecord
 
@@ -50,7 +50,8 @@ def marked(frame):
 def unpacked(data, key="a", hash_keys=ALL_HASH_KEYS, decompress_all=False):
     event = records_pb2.SubscribeToShardEvent()
     event.records.add(partition_key=key, data=data)
-    return [one.data for one in unpack(event, "s", hash_keys, decompress_all)]
+    pages = Unpacker(decompress_all).pages_of(event, "s", hash_keys)
+    return [one.data for page in pages for one in page]
 
 
 def take(reader, count):
@@ -77,6 +78,22 @@ class UnpackTest(unittest.TestCase):
         both, low = aggregate_of("b", "c"), range(1 << 127)
         self.assertEqual(unpacked(both, "a", low), [b"c"])
         self.assertEqual(unpacked(both, "b", low), [b"b", b"c"])
+
+    def test_the_members_of_an_aggregate_inherit_its_headers(self):
+        event = records_pb2.SubscribeToShardEvent()
+        headers = [{"name": "n", "value": b"v"}]
+        event.records.add(
+            partition_key="b",
+            data=aggregate_of("b", "c"),
+            sequence_number="7",
+            headers=headers,
+        )
+        (page,) = Unpacker(False).pages_of(event, "s", ALL_HASH_KEYS)
+        expected = [
+            trireme.Record(key.encode(), key, "s", "7", place, 0, (("n", b"v"),))
+            for place, key in enumerate("bc")
+        ]
+        self.assertEqual(page, expected)
 
     def test_mutated_records_are_unpacked_or_unchanged(self):
         dice = random.Random(1)
@@ -276,7 +293,7 @@ class PythonTest(DriverTest):
         self.client.create_stream(self.stream)
         self.put_texts("1", "2")
         subscriber = self.client.subscriber(self.stream)
-        with mock.patch("trireme._records.Record", side_effect=KeyboardInterrupt):
+        with mock.patch.object(Unpacker, "_parse", side_effect=KeyboardInterrupt):
             self.assertRaises(KeyboardInterrupt, next, subscriber)
         self.assertRaises(trireme.ClosedError, next, subscriber)
 

@@ -2,7 +2,6 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"encoding/json"
 	"errors"
@@ -11,7 +10,6 @@ import (
 	"os"
 	"os/signal"
 	"strconv"
-	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -28,13 +26,15 @@ func must[T any](value T, err error) T {
 
 func produce(ctx context.Context, client *trireme.Client, stream string, _ []string) error {
 	producer := client.NewProducer(stream, nil)
-	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
-		key, data, _ := strings.Cut(lines.Text(), " ")
-		if err := producer.Put(ctx, trireme.Message{Key: key, Data: []byte(data)}, nil); err != nil {
-			return err
-		}
+	return errors.Join(putLines(ctx, producer), producer.Close(ctx))
+}
+
+func printRecord(record trireme.Record) {
+	words := []any{"record", record.Key, string(record.Data)}
+	for _, header := range record.Headers {
+		words = append(words, header.Name+"="+string(header.Value))
 	}
-	return producer.Close(ctx)
+	fmt.Println(words...)
 }
 
 func consume(ctx context.Context, client *trireme.Client, stream string, arguments []string) error {
@@ -48,7 +48,7 @@ func consume(ctx context.Context, client *trireme.Client, stream string, argumen
 	limit := must(strconv.ParseInt(arguments[2], 10, 64))
 	var count atomic.Int64
 	return client.Consume(ctx, stream, arguments[0], func(_ context.Context, record trireme.Record) error {
-		fmt.Println("record", record.Key, string(record.Data))
+		printRecord(record)
 		if count.Add(1) == limit {
 			stop()
 		}
@@ -65,7 +65,7 @@ func subscribe(ctx context.Context, client *trireme.Client, stream string, argum
 	defer subscriber.Close()
 	for range must(strconv.Atoi(arguments[1])) {
 		record := must(subscriber.Next(ctx))
-		fmt.Println("record", record.Key, string(record.Data))
+		printRecord(record)
 	}
 	return os.WriteFile(arguments[0], must(json.Marshal(subscriber.Positions())), 0o600)
 }

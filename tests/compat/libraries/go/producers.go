@@ -19,8 +19,13 @@ func putLines(ctx context.Context, producer *trireme.Producer) (err error) {
 	lines := bufio.NewScanner(os.Stdin)
 	lines.Buffer(nil, 16<<20)
 	for err == nil && lines.Scan() {
-		key, data, _ := strings.Cut(lines.Text(), " ")
-		err = producer.Put(ctx, trireme.Message{Key: key, Data: []byte(data)}, nil)
+		words := strings.Fields(lines.Text())
+		message := trireme.Message{Key: words[0], Data: []byte(words[1])}
+		for _, word := range words[2:] {
+			name, value, _ := strings.Cut(word, "=")
+			message.Headers = append(message.Headers, trireme.Header{Name: name, Value: []byte(value)})
+		}
+		err = producer.Put(ctx, message, nil)
 	}
 	return errors.Join(err, lines.Err())
 }
