@@ -76,6 +76,12 @@ target_link_libraries(cluster_bench PRIVATE trireme_warnings trireme_server
 add_dependencies(cluster_bench triremed trireme echo_server durable_echo
                  delay_proxy)
 
+# tests/bench/peers/compare: the driver of the C++ library.
+add_executable(peer_load peers/peer_load.cc)
+target_link_libraries(peer_load PRIVATE trireme_warnings trireme_client
+                      nlohmann_json::nlohmann_json absl::synchronization)
+add_dependencies(peer_load triremed trireme)
+
 # Not a benchmark by itself: what load generators of HTTP are pointed at.
 add_executable(http_echo http_echo.cc)
 target_link_libraries(http_echo PRIVATE trireme_warnings trireme_server)

@@ -1,14 +1,11 @@
-"""Real records for the benchmarks: Debian's package index as JSON.
-
-As a program, it writes json-1024 and json-100 into the given directory, in the
-form of `cluster_bench --write-samples`.
-"""
+"""Records for the benchmarks: Debian's package index as JSON, or generated events."""
 
 import json
 import pathlib
 import subprocess
 import sys
-from collections.abc import Iterator
+import tempfile
+from collections.abc import Iterable, Iterator
 
 
 def package_index() -> list[bytes]:
@@ -24,22 +21,19 @@ def package_index() -> list[bytes]:
     return [json.dumps(package, separators=(",", ":")).encode() for package in packages]
 
 
-def cut_to_size(packages: list[bytes], size: int) -> Iterator[bytes]:
-    """Each record begins with a package, and no text occurs in two records."""
+def cut_to_size(texts: Iterable[bytes], size: int) -> Iterator[bytes]:
+    """Each record begins with one of the texts, and no text occurs in two records."""
     record = b""
-    for package in packages:
-        record += package
+    for text in texts:
+        record += text
         if len(record) >= size:
             yield record[:size]
             record = b""
 
 
-def main() -> None:
-    packages = package_index()
-    for size in (1024, 100):
-        records = b"".join(cut_to_size(packages, size))
-        pathlib.Path(sys.argv[1], f"json-{size}").write_bytes(records)
-
-
-if __name__ == "__main__":
-    main()
+def generated_events(size: int, programs: str | pathlib.Path) -> bytes:
+    """The events of `trireme bench`, of 100 or 1,024 bytes, one after the other."""
+    with tempfile.TemporaryDirectory() as directory:
+        options = "--write-samples", "--bin", programs, "--directory", directory
+        subprocess.run([f"{programs}/cluster_bench", *options], check=True)
+        return pathlib.Path(directory, f"json-{size}").read_bytes()
