@@ -1,8 +1,9 @@
 //go:build unix
 
 // These benchmarks report the CPU time for each record, including that of a node that
-// does almost nothing. They need the directory that tests/bench/package_records.py fills:
+// does almost nothing. They read records from the files json-100 and json-1024:
 //
+//	cluster_bench --write-samples --directory DIRECTORY
 //	TRIREME_SAMPLES=DIRECTORY go test -run '^$' -bench Records
 package trireme
 
