@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "proto/call_metadata.h"
 #include "server/base/api/router.h"
 #include "server/base/limits/limits.h"
 #include "server/grpc/messages/grpc_status.h"
@@ -20,8 +21,6 @@ constexpr size_t kUnansweredPutsMax = 1024;
 // Tells a producer that it may send batches, and how much in one request
 // (records.proto, PutRecordsRequest).
 constexpr char kBatchedRecordsHeader[] = "trireme-batched-records";
-// Tells it that its batches may be encoded, and how they may be compressed.
-constexpr char kEncodedRecordsHeader[] = "trireme-encoded-records";
 
 }  // namespace
 
@@ -30,7 +29,7 @@ PutRecordsStream::PutRecordsStream(Broker* broker, CallAccess access,
     : broker_(broker), access_(std::move(access)), context_(context) {
   context->AddInitialMetadata(kBatchedRecordsHeader,
                               absl::StrCat(kBatchedRecordsMax));
-  context->AddInitialMetadata(kEncodedRecordsHeader, "zstd");
+  context->AddInitialMetadata(kEncodedRecordsKey, "zstd");
   // Ahead of the first answer: with a buffer hint gRPC would keep both back
   // until something else is written, and end the write only then.
   StartSendInitialMetadata();

@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "proto/common/records/batch_compression.h"
 #include "server/streams/admin/retention_operations.h"
 #include "server/streams/admin/settings_operations.h"
 #include "server/streams/writing/put_operations.h"
@@ -26,6 +27,20 @@ constexpr absl::Duration kHorizonMargin = absl::Minutes(3);
 absl::Duration ExpiryDelayOf(absl::Duration retention) {
   if (retention <= absl::Hours(24)) return absl::Minutes(15);
   return absl::Hours(retention <= absl::Hours(7 * 24) ? 2 : 48);
+}
+
+// As a library does. The node keeps the frame if one shard gets all records.
+void SendAsFrame(PutRecordsRequest* request) {
+  std::string batch;
+  for (const PutEntry& entry : request->records)
+    AppendPlainRecord(entry.record(), &batch);
+  const auto frame = std::make_shared<const std::string>(
+      BatchCompressor().Compress(0, std::array{absl::string_view(batch)}));
+  if (frame->empty()) return;
+  const auto count = static_cast<uint32_t>(request->records.size());
+  request->records.assign(count, {});
+  request->encoded = {{0, count, batch.size(), *frame}};
+  request->buffers = {frame};
 }
 
 }  // namespace
@@ -116,6 +131,7 @@ absl::Status AgingStream::TryPut(size_t count, size_t bytes) {
   request.stream = ledger_->address();
   for (const absl::string_view one : data)
     request.records.push_back({one, one.substr(marker_.size(), kNumberDigits)});
+  if (first % 2 == 0) SendAsFrame(&request);
   const int node = scene_->focus().value_or(scene_->cluster().AnyMember());
   const auto put = [&](Broker& broker, RequestContext context) {
     return broker.puts().PutRecords(request, context);

@@ -5,9 +5,13 @@
 #include "server/streams/consumers/subscribe_operations.h"
 #include "server/streams/reading/read_operations.h"
 #include "storage/base/shard_id.h"
+#include "tests/unit/server/base/api/read_blocks.h"
 
 namespace trireme::sim {
 namespace {
+
+// A reader that changes nodes also changes between the two forms of reads.
+bool GetsBlocksFrom(int node) { return node % 3 != 0; }
 
 // Its views are of `number`, which this fills in.
 StartingPosition PositionOf(const ReadStart& start, std::string* number) {
@@ -27,9 +31,12 @@ Task<absl::StatusOr<Page>> ReadPage(Broker& broker, GetRecordsRequest request,
                                     RequestContext context) {
   CO_ASSIGN_OR_RETURN(GetRecordsResponse got,
                       co_await broker.reads().GetRecords(request, context));
-  Page page{std::move(got.records),   std::move(got.next_shard_iterator),
-            got.millis_behind_latest, std::move(got.child_shards),
-            got.log_time_ms,          got.skipped_expired};
+  Page page{InRecordForm(std::move(got.records)),
+            std::move(got.next_shard_iterator),
+            got.millis_behind_latest,
+            std::move(got.child_shards),
+            got.log_time_ms,
+            got.skipped_expired};
   co_return page;
 }
 
@@ -66,7 +73,8 @@ absl::StatusOr<Page> GetPage(Scene& scene, int node,
                                   .limit = limit,
                                   .stream_arn = "",
                                   .stream_id = "",
-                                  .with_log_time = with_log_time};
+                                  .with_log_time = with_log_time,
+                                  .accepts_blocks = GetsBlocksFrom(node)};
   return scene.Call(node, [&](Broker& broker, RequestContext context) {
     return ReadPage(broker, request, context);
   });
@@ -76,7 +84,8 @@ absl::StatusOr<Page> GetPage(Scene& scene, int node,
 class Subscriber::Sink : public SubscriptionSink,
                          public std::enable_shared_from_this<Sink> {
  public:
-  Sink(Scene* scene, SimProcess* process) : scene_(scene), process_(process) {}
+  Sink(Scene* scene, SimProcess* process, bool accepts_blocks)
+      : scene_(scene), process_(process), accepts_blocks_(accepts_blocks) {}
 
   // These run on the node.
   Task<absl::Status> Begin(SubscribeToShardRequest request,
@@ -104,7 +113,7 @@ class Subscriber::Sink : public SubscriptionSink,
   // SubscriptionSink
   void Write(SubscriptionEvent written) override {
     is_writing_ = true;
-    Page page{std::move(written.records),
+    Page page{InRecordForm(std::move(written.records)),
               std::move(written.continuation_sequence_number),
               written.millis_behind_latest,
               std::move(written.child_shards),
@@ -123,6 +132,7 @@ class Subscriber::Sink : public SubscriptionSink,
       self->end = status;
     });
   }
+  bool accepts_blocks() const override { return accepts_blocks_; }
   void Abandon() override {
     process_->machine().After(1,
                               [self = shared_from_this()] { self->Cancel(); });
@@ -138,6 +148,7 @@ class Subscriber::Sink : public SubscriptionSink,
 
   Scene* const scene_;
   SimProcess* const process_;
+  const bool accepts_blocks_;
   std::shared_ptr<Subscription> subscription_;  // Null once finished.
   bool is_writing_ = false;
   bool has_finished_ = false;
@@ -148,7 +159,7 @@ Subscriber::Subscriber(Scene* scene, int node, const StreamLedger& stream,
                        const std::string& consumer_arn)
     : scene_(scene),
       process_(scene->cluster().node(node).process()),
-      sink_(std::make_shared<Sink>(scene, process_)) {
+      sink_(std::make_shared<Sink>(scene, process_, GetsBlocksFrom(node))) {
   std::string number;
   const std::string shard_id = ShardIdToString(shard);
   const SubscribeToShardRequest request{

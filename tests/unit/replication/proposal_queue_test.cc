@@ -67,6 +67,19 @@ TEST_F(ProposalQueueTest, OneStreamsProposalsKeepTheirOrderAndFillEntries) {
   EXPECT_THAT(TakeEntry(), IsEmpty());
 }
 
+TEST_F(ProposalQueueTest, ACompressedBatchGetsAnEntryOfItsOwn) {
+  auto body = std::make_shared<ProposalBody>(*Put(1, "frame").body);
+  body->puts[0].expanded_bytes = 10'000;
+  queue_.Add(Put(1, "a"));
+  queue_.Add({kQueuedGroup, body, absl::Seconds(10), nullptr});
+  queue_.Add(Put(1, "b"));
+  queue_.Add(Put(1, "c"));
+  EXPECT_EQ(queue_.bytes(), 10'300U);
+  EXPECT_THAT(TakeEntry(), ElementsAre("a"));
+  EXPECT_THAT(TakeEntry(), ElementsAre("frame"));
+  EXPECT_THAT(TakeEntry(), ElementsAre("b", "c"));
+}
+
 TEST_F(ProposalQueueTest, TheSizeFollowsEveryChange) {
   queue_.Add(Put(1, "a"));
   queue_.Add(Put(2, "b", 100, absl::Seconds(1)));

@@ -5,6 +5,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "proto/common/records/batch_compression.h"
 #include "storage/base/errors.h"
 #include "storage/base/record.h"
 
@@ -54,6 +55,18 @@ class ShardRatesTest : public ::testing::Test {
   ShardRates rates_{
       {{10, 10}, {1000, 5000}, [](StreamId id) { return id == kLimited; }}};
 };
+
+TEST_F(ShardRatesTest, AFrameCountsAndIsCutAsItsRecords) {
+  PutBatch put = Batch(kShard, 4, 1000);
+  put.expanded_bytes = static_cast<uint32_t>(put.batch.size());
+  std::string room;
+  put.batch = std::string(Compressor().Compress(put.batch, &room));
+  EXPECT_FALSE(rates_.Take(Body({put}), kBegin).has_value());
+  const auto cut = rates_.Take(Body({put}), kBegin);
+  ASSERT_TRUE(cut.has_value());
+  EXPECT_FALSE(cut->body->puts.at(0).is_compressed());
+  EXPECT_EQ(cut->body->puts[0].batch, Batch(kShard, 1, 1000).batch);
+}
 
 TEST_F(ShardRatesTest, AShardTakesSoManyRecordsASecond) {
   EXPECT_EQ(Take(kShard, 7, 1), 7u);

@@ -1,4 +1,3 @@
-#include "replication/identity_message.h"
 #include "replication/transport/wire.h"
 
 #include <cstddef>
@@ -8,6 +7,8 @@
 
 #include "google/protobuf/util/message_differencer.h"
 #include "gtest/gtest.h"
+#include "proto/common/records/batch_compression.h"
+#include "replication/identity_message.h"
 #include "replication/transport/frame_reader.h"
 #include "replication/transport/frame_writer.h"
 #include "storage/base/crc32c.h"
@@ -82,6 +83,7 @@ void SetRecords(uint32_t count, v1::PutBatch* put) {
   for (uint32_t i = 0; i < count; ++i) AppendRecord({"key", ""}, &batch);
   put->set_record_count(count);
   put->set_batch(std::move(batch));
+  put->set_is_compressed(false);
   if (put->has_stamp()) {
     put->mutable_stamp()->clear_numbers();
     for (uint32_t i = 0; i < count; ++i)
@@ -254,6 +256,34 @@ TEST(WireTest, EveryFieldOfAValueHasOneOnTheWire) {
   EXPECT_EQ(FieldCount<GroupReport::Peer>(),
             WireFieldCount<v1::PeerProgress>());
   EXPECT_EQ(FieldCount<Identity>(), WireFieldCount<v1::NodeIdentity>());
+}
+
+TEST(WireTest, AForwardedFrameIsCheckedAndStaysCompressed) {
+  v1::Envelope wire;
+  v1::PutBatch& put = *wire.add_proposals()->add_puts();
+  SetRecords(100, &put);
+  const size_t bytes = put.batch().size();
+  std::string room;
+  const std::string frame(Compressor().Compress(put.batch(), &room));
+  put.set_batch(frame);
+  put.set_is_compressed(true);
+
+  v1::Envelope copy = wire;
+  const absl::StatusOr<Envelope> decoded = DecodeEnvelope(copy);
+  ASSERT_TRUE(decoded.ok()) << decoded.status();
+  EXPECT_EQ(decoded->proposals[0].body->puts[0].batch, frame);
+  EXPECT_EQ(decoded->proposals[0].body->puts[0].expanded_bytes, bytes);
+  EXPECT_TRUE(EncodeEnvelope(*decoded).proposals(0).puts(0).is_compressed());
+
+  copy = wire;
+  *copy.mutable_proposals(0)->add_puts() = put;
+  EXPECT_EQ(Refusal(copy).message(),
+            "a forwarded proposal with a frame names a shard twice");
+  put.set_record_count(99);
+  EXPECT_TRUE(absl::IsInvalidArgument(Refusal(wire)));
+  put.set_record_count(100);
+  put.mutable_batch()->pop_back();
+  EXPECT_EQ(Refusal(wire).message(), "a forwarded frame is corrupt");
 }
 
 TEST(WireTest, EntriesAreNumberedFromTheOneBefore) {
