@@ -4,10 +4,10 @@
 
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <map>
 #include <memory>
 #include <random>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -75,7 +75,9 @@ class ReclaimerTest : public ::testing::Test {
          std::filesystem::directory_iterator(replica_.path())) {
       if (entry.path().extension() != ".sst") continue;
       std::ifstream file(entry.path(), std::ios::binary);
-      files[entry.path()] = std::string(std::istreambuf_iterator(file), {});
+      std::ostringstream content;
+      content << file.rdbuf();
+      files[entry.path()] = std::move(content).str();
     }
     return files;
   }
