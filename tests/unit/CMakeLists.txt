@@ -34,12 +34,14 @@ trireme_unit_test(front_end_test
 trireme_unit_test(storage_test proto/* storage/*
   LIBRARIES trireme_backup trireme_crypto trireme_fault_disk trireme_processes
             trireme_text)
+trireme_link_first(storage_test trireme_formats trireme_storage trireme_fault_disk)
 trireme_unit_test(replication_test replication/*
   LIBRARIES trireme_grpc_transport trireme_cluster_sim trireme_replication_proto
             trireme_free_ports OpenSSL::SSL)
 trireme_unit_test(server_test server/* LIBRARIES trireme_server trireme_client)
 trireme_unit_test(client_test client/*
   LIBRARIES trireme_cli OpenSSL::Crypto PkgConfig::ZSTD)
+trireme_link_first(client_test trireme_client trireme_sample_records)
 target_compile_definitions(client_test
   PRIVATE TRIREME_PROGRAM="$<TARGET_FILE:trireme>")
 add_dependencies(client_test trireme)
