@@ -3,6 +3,7 @@
 import ctypes
 import os
 import random
+import resource
 import signal
 import socket
 import subprocess
@@ -13,6 +14,8 @@ PR_SET_PDEATHSIG = 1
 CLONE_NEWNS, CLONE_NEWNET = 0x20000, 0x40000000
 # Sanitizer builds wait longer.
 SLOWDOWN = int(os.environ.get("TRIREME_SLOWDOWN", "1"))
+# A wait pauses this many times as long as its last poll has used a processor.
+PAUSE_PER_POLL_COST = 15
 _libc = ctypes.CDLL(None)
 _reservations = []
 
@@ -50,13 +53,24 @@ def free_port():
         return port
 
 
+def cpu_seconds():
+    """The processor time of this thread and of the child processes that have ended."""
+    children = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return time.thread_time() + children.ru_utime + children.ru_stime
+
+
 def wait_for(what, condition, seconds=60):
-    """Polls `condition` and returns its first true value."""
-    start = time.monotonic()
+    """Polls `condition` and returns its first true value.
+
+    It polls less often as the wait grows, and if the condition is expensive, as one
+    that starts a process is.
+    """
+    start, used = time.monotonic(), cpu_seconds()
     while not (value := condition()):
         waited = time.monotonic() - start
         if waited > seconds * SLOWDOWN:
             raise TimeoutError(f"waited {seconds} s for {what}")
-        # Most conditions start a process, so a long wait polls less often.
-        time.sleep(min(0.05 + waited / 8, 1))
+        cost = cpu_seconds() - used
+        time.sleep(min(max(0.05 + waited / 8, PAUSE_PER_POLL_COST * cost), 1))
+        used = cpu_seconds()
     return value
