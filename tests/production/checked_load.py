@@ -22,7 +22,7 @@ from processes import SLOWDOWN, die_with_parent, wait_for
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "torture"))
 
 from checker import Checker, describe  # noqa: E402
-from history import REJECTIONS, checksum, is_poison, seen  # noqa: E402
+from history import REJECTIONS, checksum, is_poison  # noqa: E402
 
 FORMAT = "--format", r"%p %o %T %k %s\n"
 KEYS = 64
@@ -31,6 +31,7 @@ CALL_SECONDS = 8
 PAUSE_SECONDS = 0.5
 # The writers are still at full speed when a test injects its next fault.
 BUSY_SECONDS = 0.1
+FEED_PAUSE_SECONDS, FEED_PAUSES_MAX = 0.01, 5
 # Each RPC, with the number of its requests and of the records in each.
 WAYS = ("PutRecord", 1, 1), ("PutRecords", 1, 20), ("PutRecordsStream", 8, 3)
 
@@ -39,7 +40,9 @@ def collect(lines, records):
     """Adds the lines of `get` or `tail` to each shard's records, in FORMAT."""
     for line in lines:
         shard, number, arrival, key, data = line[:-1].split(" ")
-        record = [*seen(number, key, data.encode()), int(arrival)]
+        # The checksum covers the rest of the JSON, so there is no need to parse it.
+        name = data[len('{"id":"') : data.find('","n":')]
+        record = [int(number), name, checksum(key, data.encode()), int(arrival)]
         records.setdefault(shard, []).append(record)
     return records
 
@@ -141,7 +144,7 @@ class Load(contextlib.ExitStack):
     def start(self):
         self.is_stopping = False
         self.start_producer()
-        self.repeat(lambda: (self.produce(10), time.sleep(0.01))[0])
+        self.repeat(self.feed_producer)
         for node, name in itertools.product(self.cluster.running(), "ab"):
             ways = itertools.cycle(random.sample(WAYS, len(WAYS)))
             self.repeat(
@@ -188,10 +191,18 @@ class Load(contextlib.ExitStack):
             names = [name for name, _, _ in records]
             self.add("submitted", producer="producer", ids=names)
             self.produced += names
-            for _, key, data in records:
-                os.write(
-                    self.producer.stdin.fileno(), b"%s %s\n" % (key.encode(), data)
-                )
+            lines = (b"%s %s\n" % (key.encode(), data) for _, key, data in records)
+            rest = memoryview(b"".join(lines))
+            while rest:
+                rest = rest[os.write(self.producer.stdin.fileno(), rest) :]
+
+    def feed_producer(self):
+        """Adds records, and pauses for longer while some are still in flight."""
+        self.produce(10)
+        for _ in range(FEED_PAUSES_MAX):
+            time.sleep(FEED_PAUSE_SECONDS)
+            if len(self.shard_of) >= len(self.produced):
+                break
 
     def flush(self):
         count = len(self.produced)
