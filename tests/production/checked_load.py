@@ -29,6 +29,8 @@ KEYS = 64
 NOISE = base64.b64encode(os.urandom(3 << 20))
 CALL_SECONDS = 8
 PAUSE_SECONDS = 0.5
+# The range spreads the slow writers' puts evenly over time.
+SLOW_PAUSE_SECONDS = 0.5, 1.5
 # The writers are still at full speed when a test injects its next fault.
 BUSY_SECONDS = 0.1
 FEED_PAUSE_SECONDS, FEED_PAUSES_MAX = 0.01, 5
@@ -137,7 +139,7 @@ class Load(contextlib.ExitStack):
                     time.sleep(PAUSE_SECONDS)
                 if time.monotonic() > self.busy_until:
                     self.is_busy.clear()
-                self.is_busy.wait(PAUSE_SECONDS)
+                self.is_busy.wait(random.uniform(*SLOW_PAUSE_SECONDS))
 
         self.writers.append(self.threads.submit(run))
 
