@@ -198,8 +198,12 @@ class TieredSurvivorTest(SalvageTestCase):
             nodes = self.root.cli("cluster status")["Nodes"]
             return all(node["Tier"]["ObjectCount"] == count for node in nodes)
 
+        def new_objects():
+            return set(self.tier.glob("*/*/*/[!.]*")) - before
+
+        wait_for(f"{text} to be uploaded", new_objects)
         wait_for(f"{text} to move to the tier", is_registered)
-        (new,) = set(self.tier.glob("*/*/*/[!.]*")) - before
+        (new,) = new_objects()
         return new
 
     def test_a_salvage_reads_the_tier_and_lists_its_lost_objects(self):

@@ -41,6 +41,8 @@ class LostTierTestCase(BackupTestCase):
 
         def is_registered():
             objects = self.tiered()
+            if not objects - before:
+                return None
             counts = [tier.get("ObjectCount") for tier in self.tiers()[:3]]
             return counts == [len(objects)] * 3 and objects - before
 
