@@ -177,12 +177,14 @@ class Trireme(Cluster):
                 node,
                 [self.programs / "triremed", "--config", path, "--log-level", "warn"],
             )
-        run(self.cli("cluster", "status", "--wait"))
-        wait_for("balanced leaders", self._are_leaders_balanced)
+        wait_for("a healthy cluster with balanced leaders", self._is_ready)
 
-    def _are_leaders_balanced(self) -> bool:
-        status = json.loads(run(self.cli("cluster", "status", "--output", "json")))
-        led = collections.Counter(group.get("Leader") for group in status["Groups"])
+    def _is_ready(self) -> bool:
+        try:
+            status = run(self.cli("cluster", "status", "--check", "--output", "json"))
+        except RuntimeError:
+            return False
+        led = collections.Counter(one["Leader"] for one in json.loads(status)["Groups"])
         return all(led[node + 1] >= led.total() // len(NODES) for node in NODES)
 
     def driver_command(self, client: str) -> Command:

@@ -302,7 +302,9 @@ LOADS: dict[str, Load] = {
     "bulk-1k": Bulk("native", KIB, 600_000, TWO_READS, brokers=ALL),
     "encrypted-1k": Bulk("native", KIB, 600_000, TWO_READS, True, brokers=(Trireme,)),
     "bulk-100": Bulk("native", 100, 4_000_000, TWO_READS, brokers=ALL),
-    "encrypted-100": Bulk("native", 100, 4_000_000, TWO_READS, True, brokers=(Trireme,)),
+    "encrypted-100": Bulk(
+        "native", 100, 4_000_000, TWO_READS, True, brokers=(Trireme,)
+    ),
     "go-100": Bulk("go", 100, 2_000_000),
     "go-1k": Bulk("go", KIB, 300_000, is_default=False),
     "python-100": Bulk("python", 100, 800_000),

@@ -81,7 +81,7 @@ class Trireme:
     def read(self, job: Job) -> None:
         checker = Checker(job, keys_of(job))
         await_start()
-        with self._client.subscriber(job.stream) as subscriber:
+        with self._client.subscriber(job.stream, start="trim_horizon") as subscriber:
             for batch in subscriber.batches(READ_BATCH_RECORDS):
                 checker.check([(record.key, record.data) for record in batch])
                 if checker.left <= 0:

@@ -74,7 +74,7 @@ public final class KafkaLoad {
       int burst) {}
 
   private final BufferedReader input = new BufferedReader(new InputStreamReader(System.in));
-  private final PrintStream output = System.out;
+  private final PrintStream output = new PrintStream(System.out, /* autoFlush= */ true);
   private final Map<String, Object> connection = new HashMap<>();
   private final Map<String, byte[][]> samplesByFile = new HashMap<>();
 
