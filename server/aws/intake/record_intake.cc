@@ -9,6 +9,7 @@
 #include "server/access/authorizer.h"
 #include "server/aws/intake/intake_answer.h"
 #include "server/aws/intake/intake_body.h"
+#include "server/aws/intake/intake_headers.h"
 #include "server/aws/intake/intake_keys.h"
 #include "server/aws/intake/intake_put.h"
 #include "server/aws/kinesis/call_timeout.h"
@@ -111,8 +112,12 @@ Task<> RecordIntake::Run(std::shared_ptr<HttpExchange> exchange) const {
     co_return RefuseIntake(*exchange, *refused);
   absl::StatusOr<IntakeKeys> keys = ReadIntakeKeys(request, body.records());
   if (!keys.ok()) co_return fail(keys.status());
+  absl::StatusOr<IntakeHeaders> headers =
+      ReadIntakeHeaders(request, body.records().size());
+  if (!headers.ok()) co_return fail(headers.status());
   IntakePut put(exchange, *broker,
-                {&*caller, *std::move(stream), &body, *std::move(keys)});
+                {&*caller, *std::move(stream), &body, *std::move(keys),
+                 *std::move(headers)});
   const absl::Status status = co_await put.Run();
   if (!status.ok()) co_return fail(status);
   put.Answer();

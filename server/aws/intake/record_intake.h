@@ -2,8 +2,8 @@
 // `POST /streams/{name}/records` with any body, answered when the records are
 // committed (docs/guides/http.md).
 //
-// intake_body.h finds the records, intake_keys.h their partition keys, and
-// intake_put.h writes them.
+// intake_body.h finds the records, intake_keys.h their partition keys and
+// intake_headers.h their headers, and intake_put.h writes them.
 #ifndef TRIREME_SERVER_AWS_INTAKE_RECORD_INTAKE_H_
 #define TRIREME_SERVER_AWS_INTAKE_RECORD_INTAKE_H_
 

@@ -6,6 +6,7 @@
 #include "server/aws/intake/intake_body.h"
 #include "tests/unit/proto/common/text/pack.h"
 #include "tests/unit/server/aws/kinesis/kinesis_fixture.h"
+#include "tests/unit/server/broker/encoded_headers.h"
 
 namespace trireme {
 namespace {
@@ -49,6 +50,27 @@ class RecordIntakeTest : public KinesisTest {
       kept.keys.push_back(record["PartitionKey"]);
     }
     return kept;
+  }
+  // The encoded headers of each record.
+  std::vector<std::string> StoredHeaders() {
+    const auto read = node_.Get(*node_.Iterator("s", "0", kTrimHorizon));
+    const std::string bytes = BytesOf(read->records);
+    std::vector<std::string> headers;
+    for (absl::string_view rest = bytes; !rest.empty();)
+      headers.push_back(TakeRecord(&rest).Headers());
+    return headers;
+  }
+  std::pair<int, json> PostLines(const std::string& body,
+                                 const std::vector<HttpHeader>& headers) {
+    HttpRequest request = Post("/streams/s/records?partition_key=k", body,
+                               "application/x-ndjson");
+    for (const HttpHeader& header : headers) request.headers.push_back(header);
+    return Take(std::move(request));
+  }
+  static std::string ShortLines(size_t count) {
+    std::string lines;
+    for (size_t i = 0; i < count; ++i) lines += "1\n";
+    return lines;
   }
 
   Caller caller_;
@@ -415,6 +437,70 @@ TEST_F(RecordIntakeTest, ABodyIsUnpackedOnlyWhereThereIsRoomForIt) {
   intake_.Serve(exchange);
   EXPECT_EQ(exchange->response().status, 503);
   EXPECT_THAT(Records().data, ElementsAre());
+}
+
+TEST_F(RecordIntakeTest, OnlyPrefixedHeadersAndTheTraceContextAreStored) {
+  node_.CreateActive("s", 1);
+  EXPECT_EQ(PostLines("1\n2", {{"traceparent", "p"},
+                               {"x-record-header-b", "1"},
+                               {"authorization", "Basic secret"},
+                               {"cookie", "secret"},
+                               {"x-record-header-a", ""},
+                               {"tracestate", "s"},
+                               {"x-record-header-b", "\xFF"}})
+                .first,
+            200);
+  PostLines("3", {{"tracestate", "without a parent"}});
+  PostLines("4",
+            {{"traceparent", "p"}, {"x-record-header-traceparent", "own"}});
+  const std::string all = EncodedHeaderList({{"b", "1"},
+                                             {"a", ""},
+                                             {"b", "\xFF"},
+                                             {"traceparent", "p"},
+                                             {"tracestate", "s"}});
+  EXPECT_THAT(
+      StoredHeaders(),
+      ElementsAre(all, all, "", EncodedHeaderList({{"traceparent", "own"}})));
+  EXPECT_THAT(Records().data, ElementsAre("1", "2", "3", "4"));
+}
+
+TEST_F(RecordIntakeTest, ATraceContextNeverFailsAPut) {
+  node_.CreateActive("s", 1);
+  const HttpHeader parent{"traceparent", "p"};
+  const std::string largest((1 << 20) - 1, 'x');
+  EXPECT_EQ(PostLines("1\n" + largest, {parent}).first, 200);
+  EXPECT_EQ(
+      PostLines("2", {parent, {"tracestate", std::string(40'000, 's')}}).first,
+      200);
+  node_.replicas.known.at(0).report.format_level = kFormatLevelFloor;
+  EXPECT_EQ(PostLines("3", {parent}).first, 200);
+  EXPECT_EQ(PostLines("4", {{"x-record-header-a", "1"}}).second["__type"],
+            "ResourceInUseException");
+  EXPECT_THAT(
+      StoredHeaders(),
+      ElementsAre(EncodedHeaderList({{"traceparent", "p"}}), "", "", ""));
+}
+
+TEST_F(RecordIntakeTest, HeadersCountTowardEveryLimit) {
+  node_.CreateActive("s", 1);
+  const HttpHeader large{"x-record-header-a", std::string(32'000, 'v')};
+  const auto rejection = [&](const std::string& body,
+                             const std::vector<HttpHeader>& headers) {
+    const auto [status, answer] = PostLines(body, headers);
+    EXPECT_EQ(status, 400);
+    return answer.value("message", "");
+  };
+  EXPECT_THAT(rejection("1", {{"x-record-header-", "v"}}),
+              testing::HasSubstr("the name of header 1 has 0 bytes"));
+  EXPECT_THAT(rejection("1", {large, large}),
+              testing::HasSubstr("limit of 32768"));
+  EXPECT_THAT(rejection(ShortLines(3'000), {large}),
+              testing::HasSubstr("limit of 67108864 bytes per request"));
+  EXPECT_THAT(rejection(ShortLines(600) + std::string(1'020'000, 'x'), {large}),
+              testing::HasSubstr("nothing was written: record 601 of 601"));
+  EXPECT_THAT(StoredHeaders(), ElementsAre());
+  // They exceed the size of one PutRecords request.
+  EXPECT_EQ(PostLines(ShortLines(400), {large}).first, 200);
 }
 
 }  // namespace
