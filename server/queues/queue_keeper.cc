@@ -12,7 +12,8 @@
 namespace trireme {
 namespace {
 
-// Of the data that one receiver gets, unless the first record is larger.
+// Of the data and headers that one receiver gets, unless the first record is
+// larger.
 constexpr size_t kReplyBytes = 1u << 20;
 // It is read when somebody takes the queue over.
 constexpr uint64_t kJournalBytesMax = 64u << 20;
@@ -243,11 +244,8 @@ void QueueKeeper::GiveNew(Waiting waiting,
                           const std::vector<ReadRecord>& records) {
   std::vector<v1::ReceivedRecord> messages;
   messages.reserve(records.size());
-  for (const ReadRecord& record : records) {
-    messages.push_back(
-        MessageOf(record.place, {record.sequence_number, record.arrival_ms,
-                                 record.partition_key, record.data}));
-  }
+  for (const ReadRecord& record : records)
+    messages.push_back(MessageOf(record.place, record.stored));
   Hand(std::move(waiting), std::move(messages));
 }
 

@@ -23,6 +23,7 @@ v1::ReceivedRecord MessageOf(const QueuePlace& place,
   message.set_arrival_ms(record.arrival_ms);
   message.set_partition_key(std::string(record.partition_key));
   message.set_data(std::string(record.data));
+  if (!record.header_fields.empty()) message.set_headers(record.Headers());
   return message;
 }
 
@@ -103,8 +104,9 @@ LookedUp QueueLookup::Read(StreamId id, const std::vector<QueuePlace>& places,
       found.expired.push_back(place);
     } else if (read->outcome == ReadOutcome::kRecords) {
       absl::string_view encoded = read->run.spans.front().bytes;
-      found.records.push_back(MessageOf(place, TakeRecord(&encoded)));
-      bytes += found.records.back().data().size();
+      const EncodedRecord record = TakeRecord(&encoded);
+      found.records.push_back(MessageOf(place, record));
+      bytes += record.data.size() + record.header_fields.size();
     } else {
       found.must_retry = true;
     }

@@ -46,7 +46,8 @@ class QueueLookup {
         far_pool_(far_pool),
         clock_(clock) {}
 
-  // Stops once the records found have `bytes_max` of data. Continues on a pool.
+  // Stops once the records found have `bytes_max` of data and headers.
+  // Continues on a pool.
   Task<LookedUp> Find(StreamId stream, std::vector<QueuePlace> places,
                       size_t bytes_max) const;
 

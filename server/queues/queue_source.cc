@@ -76,8 +76,7 @@ class QueueSource::Feed : public SubscriptionSink,
       EncodedSpan& span = events_.front();
       const EncodedRecord record = TakeRecord(&span.bytes);
       const Counter counter = CounterIn(record);
-      *taken = {{shard_, counter},    record.arrival_ms, record.sequence_number,
-                record.partition_key, record.data,       span.owner};
+      *taken = {{shard_, counter}, record, span.owner};
       untaken_ = counter + 1;
       if (span.bytes.empty()) events_.erase(events_.begin());
       if (events_.empty()) drained = std::exchange(writes_to_, nullptr);
@@ -208,13 +207,13 @@ std::vector<ReadRecord> QueueSource::Take(size_t count, size_t bytes_max,
     const Shard* const shard = stream->FindShard(index);
     // Arrival times never decrease, so a shard's later records are all kept.
     if (!has_given && (shard == nullptr ||
-                       absl::FromUnixMillis(record.arrival_ms) <
+                       absl::FromUnixMillis(record.stored.arrival_ms) <
                            reader.ExpiredBefore(*stream, *shard, counter))) {
       AddGap({index, counter, counter + 1}, gaps);
       continue;
     }
     given.insert(index);
-    bytes += record.data.size();
+    bytes += record.stored.data.size() + record.stored.header_fields.size();
     taken.push_back(std::move(record));
   }
   return taken;

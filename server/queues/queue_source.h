@@ -15,8 +15,8 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "server/base/api/record_encoding.h"
 #include "server/queues/queue_gaps.h"
 #include "server/streams/reading/subscription.h"
 #include "server/streams/reading/subscriptions.h"
@@ -28,10 +28,7 @@ namespace trireme {
 // A record as it was read.
 struct ReadRecord {
   QueuePlace place;
-  int64_t arrival_ms = 0;
-  absl::string_view sequence_number;  // Of `owner`'s bytes, as all of these.
-  absl::string_view partition_key;
-  absl::string_view data;
+  EncodedRecord stored;  // Its views are of `owner`'s bytes.
   std::shared_ptr<const std::string> owner;
 };
 

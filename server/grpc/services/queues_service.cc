@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "proto/common/records/record_headers.h"
 #include "server/base/limits/limits.h"
 #include "server/grpc/calls/api_services.h"
 #include "server/grpc/messages/outlet_calls.h"
@@ -155,6 +156,7 @@ void ToMessage(QueueRecord& received, v1::QueueRecord* message) {
   message->set_sequence_number(std::move(*record.mutable_sequence_number()));
   message->set_partition_key(std::move(*record.mutable_partition_key()));
   message->set_data(std::move(*record.mutable_data()));
+  DecodeHeaders(record.headers(), message->mutable_headers());
   ToTimestamp(absl::FromUnixMillis(record.arrival_ms()),
               message->mutable_approximate_arrival_timestamp());
   ToTimestamp(absl::FromUnixMillis(record.first_received_ms()),

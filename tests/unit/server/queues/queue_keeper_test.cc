@@ -13,6 +13,7 @@
 #include "server/streams/admin/stream_operations.h"
 #include "server/streams/tables/outlet_table.h"
 #include "tests/unit/server/broker/broker_fixture.h"
+#include "tests/unit/server/broker/encoded_headers.h"
 
 namespace trireme {
 namespace {
@@ -298,6 +299,24 @@ TEST_F(QueueKeeperTest, ARecordThatWasReceivedLateExpiresWithItsStream) {
   const absl::Time deadline = absl::Now() + kTimeout;
   while (open() > 0 && absl::Now() < deadline) std::this_thread::yield();
   EXPECT_EQ(open(), 0u);
+}
+
+TEST_F(QueueKeeperTest, EveryDeliveryHasTheHeaders) {
+  keeper_ = TakeOver();
+  const std::string headers = EncodedHeaderList({{"a", "\xFF"}, {"a", ""}});
+  PutRecordRequest put;
+  put.stream.name = "s";
+  put.record = {"one", "k", ""};
+  put.record.headers = headers;
+  ASSERT_OK(Await(node_.broker.puts().PutRecord(put, node_.Context())));
+  const auto expect_headers = [&](const v1::QueueReply& reply) {
+    ASSERT_THAT(DataIn(reply), ElementsAre("one"));
+    EXPECT_EQ(reply.records(0).headers(), headers);
+    node_.clock.Advance(absl::Seconds(30));
+  };
+  expect_headers(ReceiveFirst());
+  expect_headers(Receive());
+  expect_headers(Receive(/*dead=*/true));
 }
 
 }  // namespace
