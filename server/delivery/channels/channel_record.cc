@@ -23,13 +23,14 @@ bool KeepsPlainFrames(const Channel& channel) {
 
 }  // namespace
 
-absl::Status UnpackForChannel(const EncodedRecord& stored,
+absl::Status UnpackForChannel(const ChannelRecord& stored,
                               const Channel& channel, BatchMemory* memory,
                               TakeChannelRecord take) {
   ChannelRecord record{.partition_key = stored.partition_key,
                        .sequence_number = stored.sequence_number,
                        .arrival_ms = stored.arrival_ms,
-                       .data = stored.data};
+                       .data = stored.data,
+                       .headers = stored.headers};
   // Records that were put into a delivery stream come from no Producer.
   if (channel.is_direct_put() ||
       (!MayBeCompressed(stored.data) && !MayBeAggregated(stored.data)))

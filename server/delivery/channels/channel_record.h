@@ -9,7 +9,6 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "server/base/api/channel_api.h"
-#include "server/base/api/record_encoding.h"
 #include "server/delivery/channels/batch_memory.h"
 
 namespace trireme {
@@ -30,6 +29,9 @@ struct ChannelRecord {
   const Column* schema = nullptr;
   bool is_transformed = false;  // A channel's transformer has printed it.
   bool is_packed = false;  // It is the stream's record, which failed to unpack.
+
+  // Encoded as in proto/common/records/record_headers.h.
+  absl::string_view headers = {};
 };
 
 // `problem` is empty, or says why the stream's record cannot be unpacked.
@@ -37,9 +39,9 @@ using TakeChannelRecord = absl::FunctionRef<absl::Status(
     const ChannelRecord& record, absl::string_view problem)>;
 
 // Undoes what a Producer or the KPL did to the records, and passes on each of
-// them (docs/guides/channels.md#what-an-object-contains). Returns the errors of
-// `take`.
-absl::Status UnpackForChannel(const EncodedRecord& stored,
+// them (docs/guides/channels.md#what-an-object-contains). All get the headers
+// of `stored`. Returns the errors of `take`.
+absl::Status UnpackForChannel(const ChannelRecord& stored,
                               const Channel& channel, BatchMemory* memory,
                               TakeChannelRecord take);
 

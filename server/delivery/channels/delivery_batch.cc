@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <string>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -102,6 +103,17 @@ absl::Status DeliveryBatch::Add(const ChannelRecord& record, Stage from) {
 }
 
 absl::Status DeliveryBatch::AddStored(const EncodedRecord& stored) {
+  // AWS defines all that a delivery stream writes, and has no place for them.
+  const std::string headers =
+      channel().firehose() == nullptr ? stored.Headers() : std::string();
+  return AddPacked({.partition_key = stored.partition_key,
+                    .sequence_number = stored.sequence_number,
+                    .arrival_ms = stored.arrival_ms,
+                    .data = stored.data,
+                    .headers = headers});
+}
+
+absl::Status DeliveryBatch::AddPacked(const ChannelRecord& stored) {
   const auto add = [this](ChannelRecord record, absl::string_view problem) {
     if (problem.empty()) return Add(record);
     RETURN_IF_ERROR(Admit(record));

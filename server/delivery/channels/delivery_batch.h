@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "server/base/api/record_encoding.h"
 #include "server/delivery/channels/record_stage.h"
 #include "server/delivery/channels/staged_objects.h"
 
@@ -37,6 +38,8 @@ class DeliveryBatch {
   absl::Status Add(const ChannelRecord& record, Stage from = Stage::kDecoding);
   // Adds the user records that a record of the stream contains.
   absl::Status AddStored(const EncodedRecord& stored);
+  // The same for one that was rejected because it failed to unpack.
+  absl::Status AddPacked(const ChannelRecord& stored);
   absl::Status Finish();
   BatchTotals totals() const;  // After Finish.
 

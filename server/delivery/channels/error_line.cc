@@ -7,6 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "nlohmann/json.hpp"
+#include "proto/common/records/record_headers.h"
 #include "proto/common/text/utf8.h"
 #include "server/delivery/channels/record_line.h"
 #include "server/delivery/parquet/json_tree.h"
@@ -26,6 +27,25 @@ absl::Status ForeignLine() {
 std::string TextOfField(const JsonTree& tree, absl::string_view name) {
   const JsonNode* const field = tree.root().Find(name);
   return field == nullptr ? "" : std::string(field->text);
+}
+
+absl::StatusOr<std::string> ParseHeadersField(const JsonTree& tree) {
+  std::string headers;
+  const JsonNode* const list = tree.root().Find("headers");
+  if (list == nullptr) return headers;
+  if (list->kind != JsonNode::Kind::kArray) return ForeignLine();
+  for (const JsonNode& header : *list) {
+    const JsonNode* const name = header.Find("name");
+    const JsonNode* const value = header.Find("value");
+    std::string bytes;
+    if (name == nullptr || value == nullptr ||
+        value->kind != JsonNode::Kind::kString ||
+        !absl::Base64Unescape(value->text, &bytes) ||
+        !AddHeader({name->text, bytes}, &headers).ok())
+      return ForeignLine();
+  }
+  if (!CheckHeaders(headers).ok()) return ForeignLine();
+  return headers;
 }
 
 // Reads the fields that both formats have.
@@ -117,6 +137,7 @@ absl::StatusOr<RejectedRecord> ParseErrorLine(absl::string_view line) {
                        TextOfField(tree, "approximateArrivalTimestamp"),
                        &arrival, nullptr))
     return ForeignLine();
+  ASSIGN_OR_RETURN(record.headers, ParseHeadersField(tree));
   record.reason = TextOfField(tree, "errorMessage");
   record.arrival_ms = absl::ToUnixMillis(arrival);
   record.is_transformed = tree.root().Find("transformed") != nullptr;

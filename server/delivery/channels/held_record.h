@@ -23,16 +23,24 @@ struct HeldRecord {
         source(record.source),
         schema(record.schema),
         is_transformed(record.is_transformed),
-        is_packed(record.is_packed) {}
+        is_packed(record.is_packed),
+        headers(record.headers) {}
 
   ChannelRecord view() const {
-    return {
-        partition_key, sequence_number, sub_sequence_number, arrival_ms, data,
-        source,        schema,          is_transformed,      is_packed};
+    return {partition_key,
+            sequence_number,
+            sub_sequence_number,
+            arrival_ms,
+            data,
+            source,
+            schema,
+            is_transformed,
+            is_packed,
+            headers};
   }
   uint64_t memory_bytes() const {
     return sizeof(*this) + partition_key.size() + sequence_number.size() +
-           data.size() + (source ? source->size() : 0);
+           data.size() + headers.size() + (source ? source->size() : 0);
   }
 
   std::string partition_key;
@@ -44,6 +52,7 @@ struct HeldRecord {
   const Column* schema = nullptr;
   bool is_transformed = false;
   bool is_packed = false;
+  std::string headers;
 };
 
 // The ID that PutRecord returns and that a handler sees. A sequence number

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -82,7 +83,8 @@ absl::Status ParquetStage::Add(const ChannelRecord& record) {
     if (encoded.ok()) return WriteRows(record.arrival_ms);
     const bool lacks_columns =
         absl::IsNotFound(encoded) || column_list_.empty();
-    if (!lacks_columns || !infers_columns_) return Reject(record, encoded);
+    const bool may_grow = infers_columns_ || LacksHeadersColumn(record);
+    if (!lacks_columns || !may_grow) return Reject(record, encoded);
   }
   held_bytes_ += held_.emplace_back(record).memory_bytes();
   held_memory_.Set(held_bytes_);
@@ -187,15 +189,31 @@ absl::Status ParquetStage::WriteHeld() {
   return absl::OkStatus();
 }
 
+bool ParquetStage::HasMetadata() const {
+  const v1::ChannelRow& row = batch_.channel.row;
+  return row.with_metadata() && row.transformer().empty();
+}
+
+// Even a channel with a schema adds this column only when it needs it, so that
+// the files of a stream without headers do not have it.
+bool ParquetStage::LacksHeadersColumn(const ChannelRecord& record) const {
+  return !record.headers.empty() && HasMetadata() &&
+         encoder_.columns().Find("headers") == nullptr;
+}
+
 Column ParquetStage::InferColumns() const {
   Column known = encoder_.columns();
-  const v1::ChannelRow& row = batch_.channel.row;
-  const bool has_metadata = row.with_metadata() && row.transformer().empty();
+  const bool has_metadata = HasMetadata();
   // Where a schema disagrees with a column, the column stays as it is.
   const auto add = [&known](const Column& more) {
     AddColumns(more, &known).IgnoreError();
   };
   if (has_metadata) add(ColumnsWithMetadata(nullptr));
+  if (absl::c_any_of(held_, [this](const HeldRecord& line) {
+        return LacksHeadersColumn(line.view());
+      }))
+    add(ColumnsOfHeaders());
+  if (!infers_columns_) return known;
   absl::flat_hash_set<const Column*> schemas = {nullptr};
   for (const HeldRecord& line : held_) {
     if (schemas.insert(line.schema).second)

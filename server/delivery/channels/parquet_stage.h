@@ -44,6 +44,8 @@ class ParquetStage : public RecordStage {
   absl::Status Reject(const ChannelRecord& record, const absl::Status& reason);
   absl::Status WriteRows(int64_t arrival_ms);
   absl::Status WriteHeld();
+  bool HasMetadata() const;
+  bool LacksHeadersColumn(const ChannelRecord& record) const;
   Column InferColumns() const;
   absl::Status FinishFile();
 

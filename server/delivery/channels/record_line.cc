@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "proto/common/records/record_headers.h"
 #include "proto/common/text/utf8.h"
 #include "rapidjson/error/en.h"
 #include "rapidjson/reader.h"
@@ -21,6 +22,9 @@ namespace {
 
 constexpr absl::string_view kGzipMagic = "\x1F\x8B";
 constexpr size_t kEventsMax = 100'000;
+// Of the copies of a record's headers in all its lines, which are in memory
+// together.
+constexpr size_t kRepeatedHeaderBytesMax = 64U << 20;
 constexpr absl::string_view kNotUtf8 =
     "it is binary data, or its encoding is not UTF-8";
 
@@ -33,6 +37,28 @@ absl::Status NotOfFormat(absl::string_view format, absl::string_view data,
   }
   return absl::InvalidArgumentError(
       absl::StrCat("the record is not ", format, ": ", reason));
+}
+
+void AppendHeadersField(absl::string_view headers, std::string* out) {
+  if (headers.empty()) return;
+  out->append(",\"headers\":[");
+  for (HeaderView header; TakeHeader(&headers, &header);) {
+    out->append("{\"name\":");
+    AppendJsonString(header.name, out);
+    absl::StrAppend(out, ",\"value\":\"", absl::Base64Escape(header.value),
+                    headers.empty() ? "\"}]" : "\"},");
+  }
+}
+
+absl::Status CheckHeadersOfLines(absl::string_view headers, size_t lines) {
+  if (lines == 1) return absl::OkStatus();
+  std::string field;
+  AppendHeadersField(headers, &field);
+  if (field.size() * lines <= kRepeatedHeaderBytesMax) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      "the record has ", lines, " JSON values, whose lines would have ",
+      field.size() * lines, " bytes of headers; the limit is ",
+      kRepeatedHeaderBytesMax));
 }
 
 }  // namespace
@@ -51,6 +77,8 @@ absl::StatusOr<absl::Span<const RecordLine>> RecordLines::Of(
   } else {
     events_.push_back(data);
   }
+  if (channel_->row.with_metadata())
+    RETURN_IF_ERROR(CheckHeadersOfLines(record.headers, events_.size()));
   lines_.resize(events_.size());
   // Avro, and the metadata of many events, can make a record much larger.
   for (size_t i = 0, bytes = 0; i < events_.size(); ++i) {
@@ -181,6 +209,7 @@ void AppendRecordMetadata(const ChannelRecord& record, std::string* out) {
                                    absl::FromUnixMillis(record.arrival_ms),
                                    absl::UTCTimeZone()),
                   "\"");
+  AppendHeadersField(record.headers, out);
 }
 
 Column ColumnsWithMetadata(const Column* data) {
@@ -190,6 +219,15 @@ Column ColumnsWithMetadata(const Column* data) {
   columns.Add("subSequenceNumber", Column(Column::Type::kBigint));
   columns.Add("approximateArrivalTimestamp", Column(Column::Type::kTimestamp));
   if (data != nullptr) columns.Add("data", *data);
+  return columns;
+}
+
+Column ColumnsOfHeaders() {
+  Column header;
+  header.Add("name", Column(Column::Type::kString));
+  header.Add("value", Column(Column::Type::kString));
+  Column columns;
+  columns.Add("headers", Column::Of(Column::Type::kArray, std::move(header)));
   return columns;
 }
 

@@ -64,11 +64,13 @@ class RecordLines {
   std::vector<RecordLine> lines_;
 };
 
-// Appends the JSON fields that identify a record, without braces.
+// Appends the JSON fields of a record's metadata and headers, without braces.
 void AppendRecordMetadata(const ChannelRecord& record, std::string* out);
 // The columns of lines with metadata. `data` gives those of the records, or is
 // null.
 Column ColumnsWithMetadata(const Column* data);
+// What such lines need in addition if they have headers.
+Column ColumnsOfHeaders();
 
 }  // namespace trireme
 

@@ -170,10 +170,7 @@ absl::Status Redelivery::AddLine(absl::string_view line, Stage stage,
         BatchParts{channel, parts_.stream_name, parts_.retention, tools,
                    parts_.precautions, parts_.handlers, &outage_});
   }
-  if (record.is_packed) {
-    return batch_->AddStored({record.sequence_number, record.arrival_ms,
-                              record.partition_key, record.data});
-  }
+  if (record.is_packed) return batch_->AddPacked(record.view());
   return batch_->Add(record.view(),
                      record.is_transformed ? Stage::kConversion : stage);
 }

@@ -55,7 +55,8 @@ absl::StatusOr<FedShard> ShardFeed::Feed(const Shard& shard,
                                          DeliveryBatch* batch) const {
   const auto take = [&](const EncodedRecord& record) -> absl::StatusOr<bool> {
     // If it does not fit, only an empty batch still takes it.
-    const absl::Status fits = tools.memory->FitRecord(record.data.size());
+    const absl::Status fits = tools.memory->FitRecord(
+        record.data.size() + record.header_fields.size());
     if (!batch->Takes(record.arrival_ms)) return false;
     RETURN_IF_ERROR(fits);
     RETURN_IF_ERROR(batch->AddStored(record));

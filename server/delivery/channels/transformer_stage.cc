@@ -34,19 +34,12 @@ class TransformerStage::Output : public ObjectWriter {
 
 bool TransformerStage::Takes(int64_t /*arrival_ms*/) const {
   return isolated_lines_.empty() ||
-         (batch_.bytes < kIsolatedBytesMax &&
+         (batch_.bytes + isolated_header_bytes_ < kIsolatedBytesMax &&
           isolated_lines_.size() < kIsolatedLinesMax);
 }
 
 absl::Status TransformerStage::Add(const ChannelRecord& record) {
-  if (batch_.precautions.isolates) {
-    isolated_lines_.push_back(
-        std::move(isolated_records_.emplace_back(record).data));
-    // The lines, their records, the program's input and its output.
-    input_memory_.Set(5 * batch_.bytes +
-                      sizeof(HeldRecord) * isolated_records_.size());
-    return absl::OkStatus();
-  }
+  if (batch_.precautions.isolates) return Hold(record);
   if (program_ == nullptr) {
     ASSIGN_OR_RETURN(const ProgramCommand command,
                      FindTransformer(batch_.tools.places.transformers,
@@ -58,6 +51,24 @@ absl::Status TransformerStage::Add(const ChannelRecord& record) {
   }
   CountUnreturned(static_cast<int64_t>(record.data.size()));
   return program_->Write(record.data);
+}
+
+absl::Status TransformerStage::Hold(const ChannelRecord& record) {
+  isolated_lines_.push_back(
+      std::move(isolated_records_.emplace_back(record).data));
+  isolated_header_bytes_ += record.headers.size();
+  // The lines, their records, the program's input and its output.
+  input_memory_.Set(5 * (batch_.bytes - released_bytes_) +
+                    isolated_header_bytes_ +
+                    sizeof(HeldRecord) * isolated_records_.size());
+  // A batch cannot end within a record, all of whose lines have its headers.
+  if (isolated_header_bytes_ < 2 * kIsolatedBytesMax) return absl::OkStatus();
+  RETURN_IF_ERROR(Isolate());
+  isolated_lines_.clear();
+  isolated_records_.clear();
+  isolated_header_bytes_ = 0;
+  released_bytes_ = batch_.bytes;
+  return absl::OkStatus();
 }
 
 absl::Status TransformerStage::Finish() {
@@ -95,7 +106,9 @@ absl::Status TransformerStage::Isolate() {
   const bool has_lines = channel.format() != RecordFormat::kByteArray ||
                          channel.row.with_metadata();
   FailureIsolation isolation(
-      isolated_lines_, batch_.precautions.witness,
+      isolated_lines_,
+      batch_.totals.witness.empty() ? batch_.precautions.witness
+                                    : batch_.totals.witness,
       {.run =
            [&](absl::string_view input) {
              return RunProgram(command, input, batch_.tools);

@@ -31,6 +31,7 @@ class TransformerStage : public RecordStage {
 
   void CountUnreturned(int64_t bytes);
   absl::Status PassOn(absl::string_view printed);
+  absl::Status Hold(const ChannelRecord& record);
   absl::Status Isolate();
 
   BatchParts& batch_;
@@ -38,6 +39,8 @@ class TransformerStage : public RecordStage {
   // The lines that wait for isolation, and their records without them.
   std::vector<std::string> isolated_lines_;
   std::vector<HeldRecord> isolated_records_;
+  uint64_t isolated_header_bytes_ = 0;
+  uint64_t released_bytes_ = 0;  // Of the batch's bytes, by earlier isolations.
   int64_t unreturned_bytes_ = 0;
   BatchMemory::Charge input_memory_;
   LineSplitter printed_lines_;

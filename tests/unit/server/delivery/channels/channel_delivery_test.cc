@@ -8,6 +8,7 @@
 #include "gmock/gmock.h"
 #include "server/cluster/inspection/inspection.h"
 #include "tests/unit/client/marked_frame.h"
+#include "tests/unit/server/broker/encoded_headers.h"
 #include "tests/unit/server/delivery/channels/delivery_fixture.h"
 
 namespace trireme {
@@ -298,6 +299,31 @@ TEST_F(ChannelDeliveryTest, RejectedRecordsCanBeRedelivered) {
   EXPECT_THAT(errors.begin()->second,
               StartsWith(R"({"errorMessage":"the record is not JSON:)"));
   EXPECT_EQ(absl::c_count(errors.begin()->second, '\n'), 1);
+}
+
+TEST_F(ChannelDeliveryTest, MembersKeepTheirHeadersThroughARedelivery) {
+  channel_.row.set_with_metadata(true);
+  SetTransformer("awk '/bad/ { exit 3 } { print }'");
+  Start();
+  // Their headers are too large to be isolated together.
+  constexpr int kMembers = 280;
+  client::Aggregate aggregate;
+  for (int i = 1; i <= kMembers; ++i)
+    aggregate.Add(
+        {.partition_key = "k", .data = i < kMembers ? "1" : "\"bad\""});
+  const std::string data = aggregate.Encode();
+  const std::string headers =
+      EncodedHeaderList({{"mark#", std::string(32'000, '\0')}});
+  PutEntry entry{data, "k", ""};
+  entry.headers = headers;
+  ASSERT_OK(node_.PutAll("s", {entry}));
+  for (int i = 0; i < 5; ++i) StepAfter(absl::Seconds(10));
+  EXPECT_EQ(absl::c_count(Delivered(), '#'), kMembers - 1);
+  EXPECT_EQ(Progress().rejected, 1U);
+
+  SetTransformer("cat");
+  EXPECT_EQ(Redeliver().delivered_records(), 1U);
+  EXPECT_EQ(absl::c_count(Delivered(), '#'), kMembers);
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "gtest/gtest.h"
 #include "server/delivery/channels/avro_decoder.h"
 #include "server/delivery/channels/error_line.h"
+#include "tests/unit/server/broker/encoded_headers.h"
 
 namespace trireme {
 namespace {
@@ -21,7 +22,8 @@ const std::string& TwoEventsInGzip() {
 // The lines, or the reason for the rejection.
 std::string TextOf(const std::string& data, RecordFormat format,
                    bool with_metadata = false,
-                   Packing decompression = Packing::kNone) {
+                   Packing decompression = Packing::kNone,
+                   const std::string& headers = "") {
   Channel channel;
   channel.row.set_format(static_cast<uint32_t>(format));
   channel.row.set_with_metadata(with_metadata);
@@ -34,7 +36,8 @@ std::string TextOf(const std::string& data, RecordFormat format,
   const auto found = lines.Of({.partition_key = "a \"key\"",
                                .sequence_number = "49",
                                .arrival_ms = 1'700'000'000'007,
-                               .data = data});
+                               .data = data,
+                               .headers = headers});
   if (!found.ok()) return std::string(found.status().message());
   std::string text;
   for (const RecordLine& line : *found) text += line.text;
@@ -91,6 +94,38 @@ TEST(RecordLineTest, MetadataStandsBesideTheData) {
   EXPECT_EQ(TextOf("a\nb", RecordFormat::kString, true), head + "\"a\\nb\"}\n");
   EXPECT_EQ(TextOf("\xFF", RecordFormat::kByteArray, true),
             head + "\"/w==\"}\n");
+}
+
+TEST(RecordLineTest, OnlyLinesWithMetadataHaveHeaders) {
+  const auto text = [](const std::string& data, bool with_metadata,
+                       const std::string& headers) {
+    return TextOf(data, RecordFormat::kJson, with_metadata, Packing::kNone,
+                  headers);
+  };
+  const std::string two = EncodedHeaderList({{"a\n", "\xFF"}, {"b", ""}});
+  EXPECT_EQ(text("1", false, two), "1\n");
+  EXPECT_THAT(
+      text("1", true, two),
+      ::testing::EndsWith(R"(Z","headers":[{"name":"a\n","value":"/w=="},)"
+                          R"({"name":"b","value":""}],"data":1})"
+                          "\n"));
+  std::string events;
+  for (int i = 0; i < 2'000; ++i) events += "{}";
+  const std::string large =
+      EncodedHeaderList({{"a", std::string(32'000, 'v')}});
+  EXPECT_THAT(text(events, true, large),
+              ::testing::HasSubstr("bytes of headers; the limit is 67108864"));
+  EXPECT_EQ(text(events, false, large).size(), 6'000U);
+}
+
+TEST(ErrorLineTest, ItKeepsTheHeaders) {
+  const std::string headers = EncodedHeaderList({{"\"", "\xFF"}, {"\"", ""}});
+  std::string line = ErrorLineOf({.data = "1", .headers = headers}, "why");
+  const auto parsed = ParseErrorLine(line);
+  ASSERT_TRUE(parsed.ok()) << parsed.status();
+  EXPECT_EQ(parsed->headers, headers);
+  line.replace(line.find("/w=="), 1, "?");
+  EXPECT_TRUE(absl::IsDataLoss(ParseErrorLine(line).status()));
 }
 
 TEST(ErrorLineTest, ItKeepsTheWholeRecord) {
