@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "google/protobuf/util/time_util.h"
+#include "proto/common/records/record_headers.h"
 #include "proto/common/text/utf8.h"
 #include "server/base/api/router.h"
 #include "storage/base/errors.h"
@@ -29,6 +30,17 @@ absl::Status InvalidSearch(absl::string_view why) {
   return MakeError(ErrorReason::kInvalidArgument, std::string(why));
 }
 
+bool PassesHeaderFilter(const v1::SearchRecordsRequest& request,
+                        absl::string_view headers) {
+  if (request.header_name().empty()) return true;
+  for (HeaderView header; TakeHeader(&headers, &header);) {
+    if (header.name == request.header_name() &&
+        (!request.has_header_value() || header.value == request.header_value()))
+      return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 absl::Status CheckSearch(const v1::SearchRecordsRequest& request) {
@@ -42,6 +54,7 @@ absl::Status CheckSearch(const v1::SearchRecordsRequest& request) {
   check("text", request.text());
   check("jsonField", request.json_field());
   check("jsonValue", request.json_value());
+  check("headerName", request.header_name());
   if (request.has_timestamp()) {
     violations.CheckRange("timestamp.seconds", request.timestamp().seconds(), 0,
                           TimeUtil::kTimestampMaxSeconds);
@@ -49,6 +62,14 @@ absl::Status CheckSearch(const v1::SearchRecordsRequest& request) {
   RETURN_IF_ERROR(violations.ToStatus());
   if (request.has_json_value() && request.json_field().empty())
     return InvalidSearch("json_value needs a json_field");
+  if (request.has_header_value() && request.header_name().empty())
+    return InvalidSearch("header_value needs a header_name");
+  if (request.header_value().size() > kEncodedHeadersBytesMax) {
+    return InvalidSearch(
+        absl::StrCat("header_value has ", request.header_value().size(),
+                     " bytes, but the headers of a record have at most ",
+                     kEncodedHeadersBytesMax));
+  }
   if (request.key_shards_only() && request.partition_key().empty())
     return InvalidSearch("key_shards_only needs a partition_key");
   if (request.has_sub_sequence_number() && !request.has_sequence_number())
@@ -167,8 +188,10 @@ std::optional<uint32_t> RecordSearch::Scan(const MergedRecord& record,
                                            absl::FunctionRef<bool()> is_late) {
   const std::optional<UnpackedAggregate> aggregate =
       UnpackAggregate(record.stored);
+  const std::string headers = record.stored.Headers();
   if (!aggregate.has_value()) {
-    Consider({&record, record.stored.partition_key, record.stored.data});
+    Consider(
+        {&record, record.stored.partition_key, record.stored.data, headers});
     return std::nullopt;
   }
   const auto count = static_cast<uint32_t>(aggregate->members.size());
@@ -177,7 +200,8 @@ std::optional<uint32_t> RecordSearch::Scan(const MergedRecord& record,
   while (done < count) {
     const uint32_t index = request_->newest_first() ? count - 1 - done : done;
     const AggregateMember& member = aggregate->members[index];
-    Consider({&record, member.partition_key, member.data, &*aggregate, index});
+    Consider({&record, member.partition_key, member.data, headers, &*aggregate,
+              index});
     if (++done < count && (IsFull() || is_late())) return done;
   }
   return std::nullopt;
@@ -199,6 +223,7 @@ void RecordSearch::Consider(const Candidate& candidate) {
                               candidate.data.size());
   const std::string& key = request_->partition_key();
   if (!key.empty() && key != candidate.partition_key) return;
+  if (!PassesHeaderFilter(*request_, candidate.headers)) return;
   const DecodedData decoded = parts_.decoder->Decode(candidate.data);
   const absl::string_view data =
       decoded.bytes.has_value() ? *decoded.bytes : candidate.data;
@@ -226,6 +251,7 @@ void RecordSearch::Add(const Candidate& candidate, const DecodedData& decoded) {
   found.set_partition_key(ToUtf8(candidate.partition_key));
   found.set_data(std::string(candidate.data.substr(0, preview)));
   found.set_data_bytes(static_cast<uint32_t>(candidate.data.size()));
+  DecodeHeaders(candidate.headers, found.mutable_headers());
   if (candidate.aggregate != nullptr) {
     found.set_sub_sequence_number(candidate.member);
     if (candidate.aggregate->is_compressed) found.add_encodings("zstd");

@@ -48,6 +48,7 @@ class RecordSearch {
     const MergedRecord* record = nullptr;
     absl::string_view partition_key;
     absl::string_view data;
+    absl::string_view headers;  // Encoded. A member has its aggregate's.
     const UnpackedAggregate* aggregate = nullptr;
     uint32_t member = 0;
   };

@@ -72,8 +72,9 @@ class ReadersTest(ConsoleTest):
 
     def test_dead_letters_are_shown_restored_and_deleted(self):
         stream = self.new_stream("jobs")
-        lines = self.put(stream, [*events(13), MARKUP])
-        dead_letters(self.root, stream, "work", len(lines))
+        lines = self.put(stream, events(13))
+        self.root.text("put", stream, "--header", f"note={MARKUP}", stdin=MARKUP)
+        dead_letters(self.root, stream, "work", len(lines) + 1)
         tab = self.open("/queues", self.user(roles=["receive:work"]))
         expect(tab.row("All queues", "work").locator(".badge.bad")).to_have_text("14")
         tab.follow("work")
@@ -86,6 +87,7 @@ class ReadersTest(ConsoleTest):
         markup = tab.row("Dead letters", "onerror")
         tab.button("View", markup).click()
         expect(tab.page.get_by_role("dialog").locator("pre")).to_have_text(MARKUP)
+        expect(tab.page.locator(".headers td")).to_have_text(["note", MARKUP])
         self.assert_no_markup(tab)
         tab.button("Close").click()
         tab.dialog(tab.button("Delete", markup))

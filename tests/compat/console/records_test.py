@@ -64,6 +64,45 @@ class RecordsTest(ConsoleTest):
             {one["PartitionKey"]: base64.b64decode(one["Data"]) for one in lines}, put
         )
 
+    def test_headers_are_put_shown_searched_and_exported(self):
+        stream = self.new_stream("traced")
+        put_bytes(self.root, stream, "plain", b"1")
+        binary = [{"name": "trace", "value": "/wE="}]
+        self.root.api(
+            "Records/PutRecord",
+            stream_name=stream,
+            partition_key="binary",
+            headers=binary,
+        )
+        tab = self.open(f"/stream/{stream}/records")
+        rejected = tab.try_dialog("Put record", key="typed", headers="a=1\nb")
+        expect(rejected.get_by_role("alert")).to_contain_text("line 2")
+        tab.page.keyboard.press("Escape")
+        typed = f"trace=größe\n\n<img>={MARKUP}\ntrace="
+        tab.dialog("Put record", key="typed", headers=typed)
+
+        expect(self.opened(tab, "typed").locator(".headers td")).to_have_text(
+            ["trace", "größe", "<img>", MARKUP, "trace", "empty"]
+        )
+        expect(self.opened(tab, "binary").locator(".headers td")).to_have_text(
+            ["trace", "hex ff 01"]
+        )
+        self.assert_no_markup(tab)
+        lines = map(json.loads, tab.download(tab.button("Export")).splitlines())
+        exported = {one["PartitionKey"]: one for one in lines}
+        self.assertNotIn("Headers", exported["plain"])
+        self.assertEqual(
+            exported["binary"]["Headers"], [{"Name": "trace", "Value": "/wE="}]
+        )
+
+        keys = tab.page.locator(".record .record-key")
+        self.search(tab, header_value="größe")
+        expect(tab.page.get_by_role("alert")).to_contain_text("Enter the header")
+        self.search(tab, header="trace")
+        expect(keys).to_have_text(["typed"])
+        self.search(tab, header_value="")
+        expect(keys).to_have_text(["typed", "binary"])
+
     def test_compressed_aggregated_and_registered_records_are_decoded(self):
         stream = self.new_stream("encoded")
         proto = 'syntax = "proto3"; message Order { string sku = 1; }'

@@ -190,6 +190,7 @@ declare namespace v1 {
     schema_name: string;
     schema_version: number;
     decode_error: string;
+    headers: RecordHeader[];
   }
 
   interface GetCallerIdentityResponse {
@@ -394,6 +395,7 @@ declare namespace v1 {
     partition_key: string;
     data: string;
     approximate_arrival_timestamp: string;
+    headers: RecordHeader[];
   }
 
   interface RangeLoad {
@@ -413,6 +415,11 @@ declare namespace v1 {
   interface ReceiveQueueRecordsResponse {
     records: QueueRecord[];
     replication_group: number;
+  }
+
+  interface RecordHeader {
+    name: string;
+    value: string;
   }
 
   interface RedeliverChannelResponse {

@@ -12,6 +12,9 @@ export function fromBase64(base64) {
 export const toBase64 = (bytes) =>
   btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
 
+/** @param {string} text It is encoded as UTF-8. */
+export const textToBase64 = (text) => toBase64(new TextEncoder().encode(text));
+
 /**
  * Returns null if the bytes are not UTF-8. A byte order mark is kept.
  * @param {Uint8Array} bytes

@@ -1,6 +1,7 @@
 // The results of a search. Each row opens to show the whole record.
 import {dataView, excerpt} from '/records/data_view.js';
 import {download} from '/records/download.js';
+import {headersView} from '/records/headers_view.js';
 import {wholeRecord} from '/records/search.js';
 import {recordHref} from '/ui/address.js';
 import {html, replace} from '/ui/dom.js';
@@ -32,6 +33,7 @@ function details(stream, record) {
   const suffix = member === undefined ? '' : `-${member}`;
   return [
     facts(items),
+    headersView(record.headers),
     record.decode_error &&
       callout(`Cannot decode the record: ${record.decode_error}.`, 'warn'),
     dataView(`${stream}-${sequence_number}${suffix}`, record,
@@ -91,6 +93,8 @@ export class RecordList {
         ApproximateArrivalTimestamp: record.approximate_arrival_timestamp,
         PartitionKey: record.partition_key,
         Data: record.data,
+        Headers: record.headers.length === 0 ? undefined
+          : record.headers.map(({name, value}) => ({Name: name, Value: value})),
       }), '\n');
     }
     download(`${this.stream}.jsonl`, lines);

@@ -2,6 +2,7 @@
 // hides it from other receivers until it is released or its timeout ends.
 import {call} from '/data/client.js';
 import {dataView, excerpt} from '/records/data_view.js';
+import {headersView} from '/records/headers_view.js';
 import {recordHref} from '/ui/address.js';
 import {action, changeButton, showDialog} from '/ui/dialog.js';
 import {html, update} from '/ui/dom.js';
@@ -109,6 +110,7 @@ function reportRestored(restored, total) {
  * @param {v1.QueueRecord} record
  */
 const showRecord = (stream, record) => showDialog('Dead letter', (close) => [
+  headersView(record.headers),
   dataView(record.sequence_number, record, html(
     'a', {href: recordHref(stream, record)}, 'Decode it in the stream')),
   html('div', {class: 'actions'}, button('Close', close)),

@@ -1,4 +1,5 @@
 // The form of a search, and how it maps to the address and to a request.
+import {textToBase64} from '/data/bytes.js';
 import {html} from '/ui/dom.js';
 import {
   fieldOf, form, submitButton, timeField, timestampOf, valuesOf,
@@ -41,6 +42,8 @@ function fieldsFor(saved) {
     text('text', 'Contains text'),
     text('field', 'JSON field', 'order.status'),
     text('value', 'Field value', 'Any'),
+    text('header', 'Header'),
+    text('header_value', 'Header value', 'Any'),
     {name: 'bound', label: 'Scan at most', value: saved.bound ?? DEFAULTS.bound,
      options: [['10000', '10,000 records'], ['100000', '100,000 records'],
                ['1000000', '1 million records'],
@@ -61,6 +64,9 @@ export function queryForm(saved, onSearch) {
         Reflect.get(FIELDS_OF_START, name)?.includes(values.from) !== false));
     if (query.value && !query.field.trim()) {
       throw new Error('Enter the JSON field that must have this value.');
+    }
+    if (query.header_value && !query.header) {
+      throw new Error('Enter the header that must have this value.');
     }
     if ('time' in query) query.time = timestampOf(query.time);
     onSearch(query);
@@ -100,5 +106,8 @@ export function requestOf(stream_name, query) {
     text: query.text,
     json_field: query.field?.trim(),
     json_value: query.value || undefined,
+    header_name: query.header,
+    header_value:
+      query.header_value ? textToBase64(query.header_value) : undefined,
   };
 }

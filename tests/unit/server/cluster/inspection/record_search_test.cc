@@ -12,6 +12,7 @@
 #include "server/cluster/inspection/inspection.h"
 #include "server/schemas/schema_registry.h"
 #include "tests/unit/server/broker/broker_fixture.h"
+#include "tests/unit/server/broker/encoded_headers.h"
 
 namespace trireme {
 namespace {
@@ -34,6 +35,12 @@ class RecordSearchTest : public testing::Test {
     const auto put = node_.Put("s", key, data);
     EXPECT_OK(put);
     return put->sequence_number.ToString();
+  }
+  void PutWithHeaders(const std::string& data, const std::string& headers) {
+    node_.Advance(absl::Milliseconds(1));
+    PutEntry entry{data, "a", ""};
+    entry.headers = headers;
+    EXPECT_OK(node_.PutAll("s", {entry}));
   }
   std::string PutAggregate(const Texts& members) {
     client::Aggregate aggregate;
@@ -291,6 +298,38 @@ TEST_F(RecordSearchTest, AfterASplitTheLoadAndTheHotKeyAreThoseOfTheChild) {
       node_.broker.inspection().SampleHotKeys(request, node_.Context()));
   ASSERT_EQ(hot->keys_size(), 1);
   EXPECT_EQ(hot->keys(0).shard_id(), loads[0].shard_id());
+}
+
+TEST_F(RecordSearchTest, AHeaderSelectsRecordsAndTheMembersOfAggregates) {
+  Put("a", "none");
+  PutWithHeaders("twice", EncodedHeaderList({{"h", ""}, {"h", "\xFF"}}));
+  PutWithHeaders("other", EncodedHeaderList({{"H", "\xFF"}}));
+  client::Aggregate aggregate;
+  for (const char* data : {"x", "y"})
+    aggregate.Add({.partition_key = "member", .data = data});
+  const std::string shared = EncodedHeaderList({{"h", "\xFF"}});
+  PutWithHeaders(aggregate.Encode(), shared);
+  request_.set_limit(1);
+  request_.set_header_value("\xFF");
+  EXPECT_THAT(std::string(CheckSearch(request_).message()),
+              HasSubstr("needs a header_name"));
+  request_.set_header_name("h");
+  EXPECT_THAT(SearchAgain(false), ElementsAre("twice", "x", "y"));
+  request_.set_header_value("");
+  EXPECT_THAT(SearchAgain(false), ElementsAre("twice"));
+  request_.clear_header_value();
+  EXPECT_THAT(SearchAgain(true), ElementsAre("y", "x", "twice"));
+  request_.clear_cursor();
+  EXPECT_EQ(*EncodeHeaders(Search()->records(0).headers()), shared);
+}
+
+TEST_F(RecordSearchTest, HeadersCountTowardTheSizeOfAPage) {
+  const std::string large =
+      EncodedHeaderList({{"h", std::string(32'000, 'v')}});
+  for (int i = 0; i < 80; ++i) PutWithHeaders("", large);
+  request_.set_limit(100);
+  EXPECT_LT(Search()->records_size(), 70);
+  EXPECT_EQ(SearchAll().size(), 80U);
 }
 
 }  // namespace
