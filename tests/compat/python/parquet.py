@@ -249,6 +249,22 @@ class ParquetTest(ProductionTest):
         self.assertEqual(rows[1]["tags"], [("a-b", 1)])
         self.assertEqual((rows[2]["coupon"], self.rejected()), ("X", {}))
 
+    def test_the_first_headers_add_a_column_to_a_given_schema(self):
+        self.start("headers", "--with-metadata", "--schema", "id int")
+        self.deliver('{"id": 1}')
+        unknown = '{"id": 3, "coupon": "X"}'
+        self.root.text(
+            "put", self.name, "--header", "a=1", stdin=f'{{"id": 2}}\n{unknown}'
+        )
+        self.wait_for_more(2)
+        headers = {
+            row["data"]["id"]: row.get("headers", "no column")
+            for path in self.objects(self.name)
+            for row in pyarrow.parquet.read_table(path).to_pylist()
+        }
+        self.assertEqual(headers, {1: "no column", 2: [{"name": "a", "value": "MQ=="}]})
+        self.assertEqual(self.rejected(), {unknown: "field data.coupon has no column"})
+
     def test_a_column_is_widened_into_a_new_directory(self):
         self.start("widened")
         self.deliver('{"id": 1, "price": 20}')
