@@ -36,6 +36,7 @@ NAMESPACE = re.compile(r"^namespace ([\w:]+) {", re.MULTILINE)
 NAME = re.compile(
     r"^\w[^=(\n]*? (main|k?[A-Z]\w*)(?:[(\[{]| [={:]| final)", re.MULTILINE
 )
+USING = re.compile(r"^using [\w:]+::(\w+);", re.MULTILINE)
 # Directories whose units share most of their headers with those of another.
 BATCHED_WITH = {"proto": "storage", "replication": "storage"}
 # A macro that changes the meaning of our headers must not spread to other units.
@@ -141,16 +142,20 @@ def find_rivals(build, units):
         for path in reached(build, unit.paths):
             homes[path].add(unit)
     definers = collections.defaultdict(set)
+    users = collections.defaultdict(set)
     for path in homes:
         text = "" if path.is_relative_to(build) else path.read_text()
         namespace = NAMESPACE.findall(text)[:1]
         for name in NAME.findall(text):
             definers[name if name == "main" else (name, *namespace)].add(path)
+        for name in USING.findall(text):
+            users[name, *namespace].add(path)
     rivals = collections.defaultdict(set)
-    for paths in definers.values():
-        for one, other in itertools.permutations(paths, 2):
+    for name, paths in definers.items():
+        for one, other in itertools.product(paths, paths | users[name]):
             if homes[one].isdisjoint(homes[other]):
                 rivals[one].add(other)
+                rivals[other].add(one)
     return rivals
 
 
