@@ -55,7 +55,7 @@ class HeadersTest(BackupTestCase):
                 "Content-Type": "application/x-ndjson",
                 "X-Record-Header-Sig": b"\xff\xfe",
                 "Cookie": "not stored",
-                "traceparent": TRACE,
+                "X-Record-Header-Traceparent": TRACE,
             },
         )
         self.assertEqual(status, 200, body)

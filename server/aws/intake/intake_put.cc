@@ -12,7 +12,6 @@
 #include "server/aws/protocol/connection_thread.h"
 #include "server/aws/protocol/message_writer.h"
 #include "server/aws/protocol/request_id.h"
-#include "server/base/api/feature_gate.h"
 #include "server/base/limits/limits.h"
 #include "server/streams/writing/put_operations.h"
 #include "storage/base/errors.h"
@@ -34,23 +33,13 @@ PutResult Failure(absl::Status status) {
 
 bool IsFailure(const PutResult& result) { return !result.status.ok(); }
 
-// 0 if no record gets a trace context, as before the end of an upgrade.
-uint64_t TracedBytesMax(const Broker& broker, const IntakeRecords& records) {
-  if (records.headers.with_trace.empty() ||
-      !broker.gate().CheckStoresHeaders().ok())
-    return 0;
-  const StreamPtr stream = broker.catalog().Find(records.stream_name);
-  return stream == nullptr ? kDataBytesOfAnyStream : stream->record_bytes_max;
-}
-
 }  // namespace
 
 IntakePut::IntakePut(std::shared_ptr<HttpExchange> exchange, Broker* broker,
                      IntakeRecords records)
     : exchange_(std::move(exchange)),
       broker_(broker),
-      records_(std::move(records)),
-      traced_bytes_max_(TracedBytesMax(*broker, records_)) {
+      records_(std::move(records)) {
   results_.reserve(data().size());
   random_keys_.reserve(std::min(data().size(), kPutRecordsMax));
 }
@@ -124,13 +113,10 @@ void IntakePut::AddTo(PutRecordsRequest* request, size_t record) {
   request->stream.name = records_.stream_name;
   absl::string_view key = records_.keys.Of(record);
   if (key.empty()) key = random_keys_.emplace_back(MakeRequestId());
-  PutEntry entry{.data = data()[record],
-                 .partition_key = key,
-                 .explicit_hash_key = "",
-                 .headers = records_.headers.with_trace};
-  if (entry.record().content_bytes() > traced_bytes_max_)
-    entry.headers = records_.headers.named;
-  request->records.push_back(entry);
+  request->records.push_back({.data = data()[record],
+                              .partition_key = key,
+                              .explicit_hash_key = "",
+                              .headers = records_.headers});
 }
 
 void IntakePut::AddResults(std::vector<PutResult> results) {

@@ -21,7 +21,6 @@
 #include "proto/common/http/http_exchange.h"
 #include "server/access/caller.h"
 #include "server/aws/intake/intake_body.h"
-#include "server/aws/intake/intake_headers.h"
 #include "server/aws/intake/intake_keys.h"
 #include "server/base/api/task.h"
 #include "server/broker/broker.h"
@@ -34,7 +33,7 @@ struct IntakeRecords {
   std::string stream_name;
   const IntakeBody* body = nullptr;
   IntakeKeys keys;
-  IntakeHeaders headers;
+  std::string headers;  // Of each record, from ReadIntakeHeaders.
 };
 
 class IntakePut {
@@ -53,7 +52,7 @@ class IntakePut {
   }
   uint64_t BytesOf(size_t record) const {
     return data()[record].size() + records_.keys.Of(record).size() +
-           records_.headers.named.size();
+           records_.headers.size();
   }
 
   // Whether the stream takes the largest record, before others are written.
@@ -68,8 +67,6 @@ class IntakePut {
   const std::shared_ptr<HttpExchange> exchange_;
   Broker* const broker_;
   const IntakeRecords records_;
-  // A record gets the trace context if it is no larger than this with it.
-  const uint64_t traced_bytes_max_;
 
   std::vector<PutResult> results_;        // Of the records so far.
   std::vector<std::string> random_keys_;  // Of the request under way.

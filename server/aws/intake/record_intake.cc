@@ -112,7 +112,7 @@ Task<> RecordIntake::Run(std::shared_ptr<HttpExchange> exchange) const {
     co_return RefuseIntake(*exchange, *refused);
   absl::StatusOr<IntakeKeys> keys = ReadIntakeKeys(request, body.records());
   if (!keys.ok()) co_return fail(keys.status());
-  absl::StatusOr<IntakeHeaders> headers =
+  absl::StatusOr<std::string> headers =
       ReadIntakeHeaders(request, body.records().size());
   if (!headers.ok()) co_return fail(headers.status());
   IntakePut put(exchange, *broker,

@@ -439,46 +439,23 @@ TEST_F(RecordIntakeTest, ABodyIsUnpackedOnlyWhereThereIsRoomForIt) {
   EXPECT_THAT(Records().data, ElementsAre());
 }
 
-TEST_F(RecordIntakeTest, OnlyPrefixedHeadersAndTheTraceContextAreStored) {
+TEST_F(RecordIntakeTest, OnlyPrefixedHeadersAreStored) {
   node_.CreateActive("s", 1);
-  EXPECT_EQ(PostLines("1\n2", {{"traceparent", "p"},
-                               {"x-record-header-b", "1"},
+  EXPECT_EQ(PostLines("1\n2", {{"x-record-header-b", "1"},
                                {"authorization", "Basic secret"},
                                {"cookie", "secret"},
                                {"x-record-header-a", ""},
-                               {"tracestate", "s"},
                                {"x-record-header-b", "\xFF"}})
                 .first,
             200);
-  PostLines("3", {{"tracestate", "without a parent"}});
-  PostLines("4",
-            {{"traceparent", "p"}, {"x-record-header-traceparent", "own"}});
-  const std::string all = EncodedHeaderList({{"b", "1"},
-                                             {"a", ""},
-                                             {"b", "\xFF"},
-                                             {"traceparent", "p"},
-                                             {"tracestate", "s"}});
-  EXPECT_THAT(
-      StoredHeaders(),
-      ElementsAre(all, all, "", EncodedHeaderList({{"traceparent", "own"}})));
-  EXPECT_THAT(Records().data, ElementsAre("1", "2", "3", "4"));
-}
-
-TEST_F(RecordIntakeTest, ATraceContextNeverFailsAPut) {
-  node_.CreateActive("s", 1);
-  const HttpHeader parent{"traceparent", "p"};
-  const std::string largest((1 << 20) - 1, 'x');
-  EXPECT_EQ(PostLines("1\n" + largest, {parent}).first, 200);
-  EXPECT_EQ(
-      PostLines("2", {parent, {"tracestate", std::string(40'000, 's')}}).first,
-      200);
+  PostLines("3", {{"traceparent", "p"}});
   node_.replicas.known.at(0).report.format_level = kFormatLevelFloor;
-  EXPECT_EQ(PostLines("3", {parent}).first, 200);
   EXPECT_EQ(PostLines("4", {{"x-record-header-a", "1"}}).second["__type"],
             "ResourceInUseException");
-  EXPECT_THAT(
-      StoredHeaders(),
-      ElementsAre(EncodedHeaderList({{"traceparent", "p"}}), "", "", ""));
+  const std::string all =
+      EncodedHeaderList({{"b", "1"}, {"a", ""}, {"b", "\xFF"}});
+  EXPECT_THAT(StoredHeaders(), ElementsAre(all, all, ""));
+  EXPECT_THAT(Records().data, ElementsAre("1", "2", "3"));
 }
 
 TEST_F(RecordIntakeTest, HeadersCountTowardEveryLimit) {
