@@ -32,7 +32,7 @@ set_target_properties(trireme_sample_records PROPERTIES DISABLE_PRECOMPILE_HEADE
 trireme_sources(sources cli/bench/bench_readers cli/bench/bench_tally
   cli/bench/bench_writers cli/consumers/shard_program
   cli/lambda/handler_response cli/lambda/lambda_event cli/lambda/lambda_function
-  cli/output/base64 cli/output/record_text cli/records/record_printer
+  cli/output/record_text cli/records/record_printer
   cli/output/format cli/output/json_text cli/output/latency
   cli/output/record_format cli/output/standard_output cli/records/put_input
   cli/records/put_tally cli/records/user_records)

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "client/cli/output/base64.h"
 #include "client/internal/batch/tumbling_window.h"
 #include "proto/common/processes/function_pool.h"
+#include "proto/common/text/base64.h"
 #include "proto/common/text/utf8.h"
 
 namespace trireme::cli {

@@ -4,10 +4,10 @@
 #include <cstddef>
 
 #include "absl/strings/str_cat.h"
-#include "client/cli/output/base64.h"
 #include "client/cli/output/format.h"
 #include "client/cli/output/json_text.h"
 #include "client/cli/output/plain_prefix.h"
+#include "proto/common/text/base64.h"
 #include "proto/common/text/utf8.h"
 
 namespace trireme::cli {

@@ -35,26 +35,11 @@ constexpr auto kDigitBits = [] {
   return tables;
 }();
 
-// The two characters for each 12 bits.
-constexpr auto kDigitPairs = [] {
-  std::array<std::array<char, 2>, 4096> pairs = {};
-  for (size_t bits = 0; bits < pairs.size(); ++bits)
-    pairs[bits] = {kBase64Digits[bits >> 6], kBase64Digits[bits & 63]};
-  return pairs;
-}();
-
 uint32_t DecodeGroup(const char* text) {
   return kDigitBits[0][static_cast<uint8_t>(text[0])] |
          kDigitBits[1][static_cast<uint8_t>(text[1])] |
          kDigitBits[2][static_cast<uint8_t>(text[2])] |
          kDigitBits[3][static_cast<uint8_t>(text[3])];
-}
-
-// It reads one byte more than the three of the group.
-void EncodeGroup(const char* bytes, char* out) {
-  const uint32_t bits = SwapBytes(LoadLittle<uint32_t>(bytes)) >> 8;
-  std::memcpy(out, kDigitPairs[bits >> 12].data(), 2);
-  std::memcpy(out + 2, kDigitPairs[bits & 0xfff].data(), 2);
 }
 
 size_t PaddingOf(absl::string_view text) {
@@ -122,19 +107,6 @@ std::optional<size_t> TryDecodeBase64(absl::string_view text, char* out) {
   // The bytes that the padding stands for must have no bits of the last digit.
   if (seen >= kNoDigit || bytes >> (24 - 8 * padding) != 0) return std::nullopt;
   return text.size() / 4 * 3 - padding;
-}
-
-void AppendBase64(absl::string_view bytes, std::string* out) {
-  if (bytes.empty()) return;
-  const size_t groups = (bytes.size() + 2) / 3;
-  out->resize(out->size() + 4 * groups);
-  char* to = out->data() + out->size() - 4 * groups;
-  for (; bytes.size() > 3; bytes.remove_prefix(3), to += 4)
-    EncodeGroup(bytes.data(), to);
-  char last[4] = {};
-  std::memcpy(last, bytes.data(), bytes.size());
-  EncodeGroup(last, to);
-  std::fill(to + bytes.size() + 1, to + 4, '=');
 }
 
 }  // namespace trireme

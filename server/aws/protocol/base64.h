@@ -21,8 +21,6 @@ std::optional<std::string> DecodeBase64(absl::string_view text,
 // how many it has decoded, or nothing if the text is invalid.
 std::optional<size_t> TryDecodeBase64(absl::string_view text, char* out);
 
-void AppendBase64(absl::string_view bytes, std::string* out);
-
 }  // namespace trireme
 
 #endif  // TRIREME_SERVER_AWS_PROTOCOL_BASE64_H_

@@ -7,7 +7,7 @@
 
 #include "nlohmann/json.hpp"
 #include "proto/common/check.h"
-#include "server/aws/protocol/base64.h"
+#include "proto/common/text/base64.h"
 
 namespace trireme {
 namespace {

@@ -4,9 +4,9 @@
 #include <string>
 
 #include "absl/strings/escaping.h"
-#include "client/cli/output/base64.h"
 #include "client/cli/output/format.h"
 #include "client/cli/output/record_text.h"
+#include "proto/common/text/base64.h"
 
 namespace trireme::cli {
 namespace {

@@ -5,6 +5,7 @@
 
 #include "absl/strings/escaping.h"
 #include "gtest/gtest.h"
+#include "proto/common/text/base64.h"
 #include "tests/unit/storage/sample_bytes.h"
 
 namespace trireme {

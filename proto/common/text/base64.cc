@@ -1,4 +1,4 @@
-#include "client/cli/output/base64.h"
+#include "proto/common/text/base64.h"
 
 #include <cstddef>
 #include <cstdint>
@@ -7,7 +7,7 @@
 #include <immintrin.h>
 #endif
 
-namespace trireme::cli {
+namespace trireme {
 namespace {
 
 constexpr char kBase64Alphabet[] =
@@ -81,4 +81,4 @@ void AppendBase64(absl::string_view bytes, std::string* out) {
   to[3] = '=';
 }
 
-}  // namespace trireme::cli
+}  // namespace trireme

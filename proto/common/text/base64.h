@@ -1,16 +1,16 @@
 // Base64 for the code that runs for each record.
-#ifndef TRIREME_CLIENT_CLI_OUTPUT_BASE64_H_
-#define TRIREME_CLIENT_CLI_OUTPUT_BASE64_H_
+#ifndef TRIREME_PROTO_COMMON_TEXT_BASE64_H_
+#define TRIREME_PROTO_COMMON_TEXT_BASE64_H_
 
 #include <string>
 
 #include "absl/strings/string_view.h"
 
-namespace trireme::cli {
+namespace trireme {
 
 // Appends what absl::Base64Escape returns, but faster.
 void AppendBase64(absl::string_view bytes, std::string* out);
 
-}  // namespace trireme::cli
+}  // namespace trireme
 
-#endif  // TRIREME_CLIENT_CLI_OUTPUT_BASE64_H_
+#endif  // TRIREME_PROTO_COMMON_TEXT_BASE64_H_
