@@ -112,17 +112,44 @@ func (b *batch) settleRecord(record pendingRecord, result *pb.PutRecordsResult) 
 	return failure
 }
 
-// giveUpHeaders keeps only the records without headers.
-func (b *batch) giveUpHeaders(failure *Error) {
+// giveUpHeaders fails records with headers, and returns the batches that replace this one.
+func (b *batch) giveUpHeaders(failure *Error) []*batch {
+	// An earlier attempt could still write them behind their successors, unless they
+	// are the oldest records when they are given up.
+	if b.mayBeWritten {
+		if pieces := b.splitAtHeaders(); len(pieces) > 1 {
+			return pieces
+		}
+	}
 	records := b.records
 	b.records, b.hasHeaders = nil, false
 	for _, record := range records {
-		if b.wave.record(record.place).headerCount() > 0 {
+		if b.hasHeadersIn(record) {
 			b.fail(record, failure)
 		} else {
 			b.records = append(b.records, record)
 		}
 	}
+	return []*batch{b}
+}
+
+func (b *batch) hasHeadersIn(record pendingRecord) bool {
+	return b.wave.record(record.place).headerCount() > 0
+}
+
+// splitAtHeaders returns batches in which either all records have headers, or none.
+func (b *batch) splitAtHeaders() (pieces []*batch) {
+	for rest := b.records; len(rest) > 0; {
+		piece, count := *b, 1
+		piece.hasHeaders = b.hasHeadersIn(rest[0])
+		for count < len(rest) && b.hasHeadersIn(rest[count]) == piece.hasHeaders {
+			count++
+		}
+		piece.records, rest = rest[:count], rest[count:]
+		piece.endsWave = b.endsWave && len(rest) == 0
+		pieces = append(pieces, &piece)
+	}
+	return pieces
 }
 
 func (b *batch) giveUp(failure *Error) {

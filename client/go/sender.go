@@ -3,6 +3,7 @@ package trireme
 import (
 	"context"
 	"crypto/rand"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -273,7 +274,7 @@ func (s *sender) sendAlone(ctx context.Context, b *batch) bool {
 		s.lastError = failure
 		s.retries.pause(ctx, failure)
 	case failure.Is(ErrInUse) && b.hasHeaders:
-		b.giveUpHeaders(failure)
+		s.batches = slices.Replace(s.batches, 0, 1, b.giveUpHeaders(failure)...)
 	case failure.Is(ErrInvalidArgument) && b.layout != nil && !mustAsk:
 		// A node of release 0.4 finds encoded records malformed, so the next attempt asks.
 	default:

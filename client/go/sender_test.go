@@ -22,12 +22,13 @@ import (
 // cluster is a producer whose node keeps what it gets. Its stream has two shards.
 type cluster struct {
 	*Producer
-	isOld, rejectsHeaders atomic.Bool
+	isOld, rejectsHeaders, losesNext atomic.Bool
 
 	mu      sync.Mutex
 	stored  map[string][]Message // By key.
 	numbers map[string]string    // By data.
 	forms   map[string]int
+	oldest  []uint64 // Of each request.
 }
 
 func newCluster(t *testing.T, options *ProducerOptions) *cluster {
@@ -40,6 +41,12 @@ func newCluster(t *testing.T, options *ProducerOptions) *cluster {
 }
 
 func (c *cluster) store(request *pb.PutRecordsRequest) error {
+	c.mu.Lock()
+	c.oldest = append(c.oldest, request.Producer.OldestNumber)
+	c.mu.Unlock()
+	if c.losesNext.Swap(false) {
+		return errors.New("a proxy has lost the request")
+	}
 	var messages []Message
 	var places []uint64
 	form := "entries"
@@ -180,6 +187,40 @@ func TestOnlyRecordsWithHeadersFailDuringAnUpgrade(t *testing.T) {
 	c.isOld.Store(false)
 	c.rejectsHeaders.Store(false)
 	c.expect(t, withSomeHeaders(numbered(9000)), nil)
+}
+
+func TestRecordsThatMayStillArriveAreGivenUpBeforeLaterOnesAreSent(t *testing.T) {
+	c := newCluster(t, nil)
+	c.rejectsHeaders.Store(true)
+	// The sender waits in this callback, so the records 2 to 7 form one batch.
+	isWaiting, mayContinue := make(chan struct{}), make(chan struct{})
+	check(t, c.Put(t.Context(), Message{Key: "first"}, func(PutResult, error) {
+		close(isWaiting)
+		<-mayContinue
+	}))
+	<-isWaiting
+	c.losesNext.Store(true)
+	var want []Message
+	for _, message := range withSomeHeaders(numbered(6)) {
+		if message.Key = "k"; message.Headers == nil {
+			want = append(want, message)
+		}
+		check(t, c.Put(t.Context(), message, nil))
+	}
+	close(mayContinue)
+	failed, _ := errors.AsType[*DeliveryError](c.Flush(t.Context()))
+	if failed == nil || failed.Count != 2 || !errors.Is(failed, ErrOutcomeUnknown) {
+		t.Errorf("got %v, want two unknown outcomes", failed)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !reflect.DeepEqual(c.stored["k"], want) {
+		t.Error("the stored records differ")
+	}
+	// The records 3 and 6 have headers.
+	if want := []uint64{1, 2, 2, 2, 3, 4, 6, 7}; !slices.Equal(c.oldest, want) {
+		t.Errorf("the requests have the oldest numbers %v, want %v", c.oldest, want)
+	}
 }
 
 func TestTheNumbersInFlightStayWithinTheWindow(t *testing.T) {
