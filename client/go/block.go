@@ -70,5 +70,8 @@ func (b *block) next(record *Record) bool {
 			record.Headers[i], record.Data = Header{b.keep(name), value}, rest
 		}
 	}
+	if len(record.Data) == 0 {
+		record.Data = nil // As in a record that is not in a block.
+	}
 	return true
 }

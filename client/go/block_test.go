@@ -63,6 +63,16 @@ func TestSequenceNumbersAreTwoToTheEightyApart(t *testing.T) {
 	}
 }
 
+func TestEmptyDataIsNilInBothForms(t *testing.T) {
+	event := eventOf(blockOf(1, Message{Key: "k"}, Message{Key: "k", Headers: traced}))
+	event.Records = []*pb.Record{{SequenceNumber: numberOf(0)}}
+	records, err := delivered(position{}, event)
+	check(t, err)
+	if len(records) != 3 || slices.ContainsFunc(records, func(r Record) bool { return r.Data != nil }) {
+		t.Errorf("got %#v", records)
+	}
+}
+
 func TestBlocksGiveTheRecordsAfterThePosition(t *testing.T) {
 	messages := numbered(2503)
 	messages[7].Headers, messages[2501].Headers, messages[2502].Key = traced, traced[:1], ""
