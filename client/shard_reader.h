@@ -50,6 +50,7 @@ class ShardReader {
 
   v1::StartingPosition position_;
   std::string iterator_;
+  bool accepts_blocks_ = true;
   bool at_end_ = false;
   bool caught_up_ = false;
 };

@@ -76,6 +76,7 @@ class Subscriber {
   // Owned by the thread.
   v1::StartingPosition position_;
   RecordViews views_;
+  bool accepts_blocks_ = true;
   bool at_end_ = false;      // Of a closed shard.
   bool progressed_ = false;  // An event came on this subscription.
 

@@ -11,6 +11,8 @@ inline constexpr char kFailFastKey[] = "trireme-fail-fast";
 // The response headers of PutRecordsStream have this key if the node takes
 // encoded records and headers.
 inline constexpr char kEncodedRecordsKey[] = "trireme-encoded-records";
+// They have this one if all nodes do.
+inline constexpr char kStoresHeadersKey[] = "trireme-stores-headers";
 
 // A node's health service knows a service with this prefix and the ID of its
 // cluster, so a client can check the cluster without showing credentials.

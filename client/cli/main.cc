@@ -78,7 +78,6 @@ class SignalThread {
 
 int Main(int argc, char** argv) {
   StandardOutput output;
-  StandardInput input;
 #if GRPC_CPP_VERSION_MINOR >= 65
   absl::InitializeLog();  // Until then, gRPC prints more than its errors.
 #endif
@@ -87,6 +86,7 @@ int Main(int argc, char** argv) {
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   client::Cancellation interrupt;
   SignalThread signals(interrupt);
+  StandardInput input(&interrupt);
   Console console{std::cin, std::cout, std::cerr, isatty(STDOUT_FILENO) == 1,
                   isatty(STDERR_FILENO) == 1};
   return RunTrireme(std::vector<std::string>(argv + 1, argv + argc), console,

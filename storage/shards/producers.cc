@@ -115,7 +115,8 @@ class Producers::BatchDecider {
                               {},
                               batch_.expanded_bytes};
     if (written_ == batch_.record_count) return decision;
-    decision.batch.rebuilt = MakePayload(KeepWritten(batch_, fates_));
+    decision.batch.rebuilt =
+        MakePayload(written_ == 0 ? "" : KeepWritten(batch_, fates_));
     decision.batch.written = {batch_.shard, written_, *decision.batch.rebuilt};
     decision.batch.fates = std::move(fates_);
     return decision;

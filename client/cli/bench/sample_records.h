@@ -6,7 +6,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
-#include <utility>
 
 #include "absl/strings/string_view.h"
 
@@ -27,11 +26,6 @@ class SampleRecords {
   // Every record has exactly `record_bytes`, which must be at least 1, and at
   // least kJsonSampleBytesMin for JSON.
   SampleRecords(SampleKind kind, size_t record_bytes);
-  // Given records, one after the other. There must be at least one.
-  SampleRecords(std::string all, size_t record_bytes)
-      : record_bytes_(record_bytes),
-        count_(all.size() / record_bytes),
-        all_(std::move(all)) {}
 
   // Generated records repeat after 16 MiB, which is more than any compressor
   // of a broker looks back.

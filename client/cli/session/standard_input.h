@@ -10,11 +10,16 @@
 #include <iostream>
 #include <streambuf>
 
+#include "client/cancellation.h"
+
 namespace trireme::cli {
 
 class StandardInput : public std::streambuf {
  public:
-  StandardInput() : replaced_(std::cin.rdbuf(this)) { std::cin.tie(nullptr); }
+  explicit StandardInput(const client::Cancellation* interrupt)
+      : interrupt_(interrupt), replaced_(std::cin.rdbuf(this)) {
+    std::cin.tie(nullptr);
+  }
   ~StandardInput() override { std::cin.rdbuf(replaced_); }
   StandardInput(const StandardInput&) = delete;
   StandardInput& operator=(const StandardInput&) = delete;
@@ -25,7 +30,10 @@ class StandardInput : public std::streambuf {
   int_type underflow() override {
     // A prompt appears before the wait, without a flush for each line.
     std::cout.flush();
-    const ssize_t bytes = ::read(STDIN_FILENO, buffer_.data(), buffer_.size());
+    ssize_t bytes = 0;
+    do {
+      bytes = ::read(STDIN_FILENO, buffer_.data(), buffer_.size());
+    } while (bytes < 0 && errno == EINTR && !interrupt_->cancelled());
     if (bytes < 0 && errno != EINTR) std::cin.setstate(std::ios::badbit);
     if (bytes <= 0) return traits_type::eof();
     setg(buffer_.data(), buffer_.data(), buffer_.data() + bytes);
@@ -33,7 +41,10 @@ class StandardInput : public std::streambuf {
   }
 
  private:
-  std::streambuf* const replaced_;  // Set at construction.
+  // Set at construction.
+  const client::Cancellation* const interrupt_;
+  std::streambuf* const replaced_;
+
   std::array<char, 64 << 10> buffer_;
 };
 

@@ -138,7 +138,7 @@ absl::Status RecordViews::AddBlocks(const Blocks& blocks) {
   }
   if (total > kExpandedResponseBytesMax)
     return absl::DataLossError("the blocks of a response exceed 32 MiB");
-  if (total > expanded_capacity_) {
+  if (total > expanded_capacity_ || expanded_ == nullptr) {  // As after a move.
     // The spare part costs no memory until it is written.
     expanded_capacity_ = total + total / 2;
     expanded_ = std::make_unique_for_overwrite<char[]>(expanded_capacity_);

@@ -26,7 +26,11 @@ absl::Status ShardReader::Read(ViewPage* page, int limit) {
     *page = {};
     return status;
   }
-  CLIENT_RETURN_IF_ERROR(page->records.Assign(response));
+  status = page->records.Assign(response);
+  // The node's version of zstd may take a frame that ours does not.
+  if (!status.ok() && std::exchange(accepts_blocks_, false))
+    return Read(page, limit);
+  CLIENT_RETURN_IF_ERROR(status);
   if (!page->records.empty()) {
     position_ = AfterSequenceNumber(page->records.back().sequence_number());
   } else if (!response.continuation_sequence_number().empty()) {
@@ -52,7 +56,7 @@ absl::Status ShardReader::Fetch(int limit, v1::GetRecordsResponse* response) {
   v1::GetRecordsRequest request;
   request.set_shard_iterator(iterator_);
   request.set_limit(limit);
-  request.set_accepts_blocks(true);
+  request.set_accepts_blocks(accepts_blocks_);
   return client_.GetRecords(std::move(request), response);
 }
 

@@ -132,6 +132,12 @@ void Subscriber::Run() {
       result = Stopped();
       break;
     }
+    // The node's version of zstd may take a frame that ours does not.
+    if (Reason(status) == kCorruptBlock &&
+        std::exchange(accepts_blocks_, false)) {
+      if (options_.on_interruption) options_.on_interruption(status);
+      continue;
+    }
     const bool held =
         !progressed_ && Reason(status) == "ResourceInUseException";
     if (Classify(status) == Failure::kRefused && !status.ok() && !held) {
@@ -174,7 +180,7 @@ absl::Status Subscriber::FollowOnce(const Endpoint& endpoint) {
   request.set_consumer_arn(options_.consumer_arn);
   request.set_shard_id(options_.shard_id);
   *request.mutable_starting_position() = position_;
-  request.set_accepts_blocks(true);
+  request.set_accepts_blocks(accepts_blocks_);
   Subscription subscription(endpoint, request, stop_);
   absl::Status status;
   if (subscription.Started(options_.silence_max)) {

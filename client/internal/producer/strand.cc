@@ -142,9 +142,11 @@ uint64_t Strand::Follow(size_t chain, uint64_t first, uint64_t last,
                    [oldest](const auto& one) { return one.second < oldest; });
   }
   const uint64_t previous = std::exchange(last_sent_[chain], last);
+  abandoned_.erase(abandoned_.begin(), abandoned_.lower_bound(oldest));
   if (previous >= oldest) return previous;
   // The shard then waits until it has that record, or can no longer take it.
-  return abandoned_ >= oldest && abandoned_ < first ? abandoned_ : 0;
+  const auto later = abandoned_.lower_bound(first);
+  return later == abandoned_.begin() ? 0 : *std::prev(later);
 }
 
 void Strand::OnProgress(absl::Time now) {
@@ -270,8 +272,9 @@ absl::Time Strand::GiveUpExpired(absl::Time now, const LinkProgress& lane,
       if (container.GiveUpExpired(expiry, why.ok() ? cause_ : why, outcomes))
         return false;
       // Older records may outlast one that has a time to live of its own.
-      if (container.may_be_written && !container.members()[0].has_time_to_live)
-        abandoned_ = std::max(abandoned_, container.number);
+      if (shared_.is_ordered() && container.may_be_written &&
+          !container.members()[0].has_time_to_live)
+        abandoned_.insert(container.number);
       return true;
     });
     for (const Container& container : containers) {

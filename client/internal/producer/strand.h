@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <set>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -165,8 +166,8 @@ class Strand {
   absl::Status cause_;       // Of the newest such failure.
   // The last number that was sent of each chain, since all were answered.
   absl::flat_hash_map<size_t, uint64_t> last_sent_;
-  // The highest number that expired while an attempt might still write it.
-  uint64_t abandoned_ = 0;
+  // The numbers that expired while an attempt might still write them.
+  std::set<uint64_t> abandoned_;
   absl::Time progressed_at_ = absl::InfinitePast();
   bool is_rejected_ = false;       // Since then.
   bool has_time_to_live_ = false;  // Any of its records ever had one.

@@ -16,8 +16,8 @@ grpc::Status NodeTakesNoHeaders() {
   google::rpc::Status details;
   (void)details.add_details()->PackFrom(info);
   return {grpc::StatusCode::FAILED_PRECONDITION,
-          "cannot write a record with headers, because the node is older than "
-          "release 0.5; upgrade all nodes first",
+          "cannot write a record with headers, because not all nodes are known "
+          "to run release 0.5; upgrade them first",
           details.SerializeAsString()};
 }
 
@@ -32,7 +32,9 @@ grpc::Status CheckTakesHeaders(const Endpoint& endpoint,
   const auto call = endpoint.records->PutRecordsStream(&context);
   call->WritesDone();
   if (grpc::Status ended = call->Finish(); !ended.ok()) return ended;
-  if (!TakesEncodedRecords(context)) return NodeTakesNoHeaders();
+  // A load balancer may pass the put to another node.
+  if (!context.GetServerInitialMetadata().contains(kStoresHeadersKey))
+    return NodeTakesNoHeaders();
   endpoint.takes_headers = true;
   return grpc::Status::OK;
 }

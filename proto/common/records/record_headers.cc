@@ -76,11 +76,11 @@ absl::Status CheckHeaders(absl::string_view encoded) {
 
 absl::StatusOr<std::string> EncodeHeaders(const HeaderMessages& headers) {
   std::string encoded;
-  absl::Status status;
-  for (const v1::RecordHeader& header : headers)
-    status.Update(AddHeader({header.name(), header.value()}, &encoded));
-  status.Update(CheckHeaders(encoded));
-  if (!status.ok()) return status;
+  for (const v1::RecordHeader& header : headers) {
+    absl::Status added = AddHeader({header.name(), header.value()}, &encoded);
+    if (!added.ok()) return added;
+  }
+  if (absl::Status valid = CheckHeaders(encoded); !valid.ok()) return valid;
   return encoded;
 }
 

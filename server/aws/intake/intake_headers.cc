@@ -13,16 +13,16 @@ namespace {
 
 constexpr absl::string_view kRecordHeaderPrefix = "x-record-header-";
 // Of all records of a request together. Each record stores its own copy.
-constexpr size_t kRepeatedHeaderBytesMax = 64U << 20;
+constexpr size_t kRequestHeaderBytesMax = 64U << 20;
 
 absl::Status CheckRepeatedHeaders(absl::string_view encoded,
                                   size_t record_count) {
   RETURN_IF_ERROR(CheckHeaders(encoded));
-  if (encoded.size() * record_count <= kRepeatedHeaderBytesMax)
+  if (encoded.size() * record_count <= kRequestHeaderBytesMax)
     return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(
       record_count, " records with ", encoded.size(),
-      " bytes of headers each exceed the limit of ", kRepeatedHeaderBytesMax,
+      " bytes of headers each exceed the limit of ", kRequestHeaderBytesMax,
       " bytes per request; split it into smaller requests"));
 }
 

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "absl/strings/str_cat.h"
 #include "proto/common/records/aggregated_record.h"
 #include "proto/common/records/compressed_record.h"
 #include "storage/base/status_macros.h"
@@ -54,6 +55,13 @@ absl::Status UnpackForChannel(const ChannelRecord& stored,
   if (!members.has_value()) {
     record.data = *plain;
     return take(record, "");
+  }
+  if (members->size() * stored.headers.size() > kRepeatedHeaderBytesMax) {
+    return take(record,
+                absl::StrCat("its ", members->size(), " members would have ",
+                             members->size() * stored.headers.size(),
+                             " bytes of headers; the limit is ",
+                             kRepeatedHeaderBytesMax));
   }
   std::string().swap(*plain);  // The members have their own copies.
   // Many tiny members take far more memory than their bytes.

@@ -34,6 +34,9 @@ struct ChannelRecord {
   absl::string_view headers = {};
 };
 
+// Of the copies of one record's headers, for its members or its lines.
+inline constexpr uint64_t kRepeatedHeaderBytesMax = 64U << 20;
+
 // `problem` is empty, or says why the stream's record cannot be unpacked.
 using TakeChannelRecord = absl::FunctionRef<absl::Status(
     const ChannelRecord& record, absl::string_view problem)>;

@@ -22,9 +22,6 @@ namespace {
 
 constexpr absl::string_view kGzipMagic = "\x1F\x8B";
 constexpr size_t kEventsMax = 100'000;
-// Of the copies of a record's headers in all its lines, which are in memory
-// together.
-constexpr size_t kRepeatedHeaderBytesMax = 64U << 20;
 constexpr absl::string_view kNotUtf8 =
     "it is binary data, or its encoding is not UTF-8";
 

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "proto/call_metadata.h"
+#include "server/base/api/feature_gate.h"
 #include "server/base/api/router.h"
 #include "server/base/limits/limits.h"
 #include "server/grpc/messages/grpc_status.h"
@@ -30,6 +31,8 @@ PutRecordsStream::PutRecordsStream(Broker* broker, CallAccess access,
   context->AddInitialMetadata(kBatchedRecordsHeader,
                               absl::StrCat(kBatchedRecordsMax));
   context->AddInitialMetadata(kEncodedRecordsKey, "zstd");
+  if (broker->gate().CheckStoresHeaders().ok())
+    context->AddInitialMetadata(kStoresHeadersKey, "1");
   // Ahead of the first answer: with a buffer hint gRPC would keep both back
   // until something else is written, and end the write only then.
   StartSendInitialMetadata();

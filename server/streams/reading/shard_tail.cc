@@ -52,7 +52,8 @@ void ShardTails::OnApplied(const CommittedEntry& entry,
   {
     absl::MutexLock lock(&mu_);
     // A block that kept its entry would keep more than it is charged with.
-    const bool must_copy = !AreAllRead(result.batches);
+    const bool must_copy =
+        ChargedBytesOf(result.batches) < entry.payload->size() / 4 * 3;
     for (const AppliedBatch& applied : result.batches) {
       const ShardBatch& batch = applied.written;
       if (!applied.status.ok() || batch.record_count == 0) continue;
@@ -82,13 +83,16 @@ void ShardTails::OnApplied(const CommittedEntry& entry,
   Wake(std::move(woken));
 }
 
-bool ShardTails::AreAllRead(const std::vector<AppliedBatch>& batches) const {
+size_t ShardTails::ChargedBytesOf(
+    const std::vector<AppliedBatch>& batches) const {
+  size_t bytes = 0;
   for (const AppliedBatch& batch : batches) {
     const auto tail = tails_.find(batch.written.shard);
-    if (tail == tails_.end() || !tail->second.asked_at.has_value())
-      return false;
+    if (tail != tails_.end() && tail->second.asked_at.has_value() &&
+        batch.rebuilt == nullptr)
+      bytes += batch.written.batch.size();
   }
-  return true;
+  return bytes;
 }
 
 void ShardTails::OnCommand(const v1::Command& command) {

@@ -148,7 +148,8 @@ class ShardTails : public AppliedObserver {
   };
   using Waiters = std::vector<std::shared_ptr<TailWaiter>>;
 
-  bool AreAllRead(const std::vector<AppliedBatch>& batches) const
+  // The bytes of the entry that the tails will be charged with.
+  size_t ChargedBytesOf(const std::vector<AppliedBatch>& batches) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void OnCommand(const v1::Command& command);
   // Moves the tip behind the records from `first` to `next`, and takes the

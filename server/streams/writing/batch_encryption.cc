@@ -14,9 +14,13 @@ namespace {
 // Compressing this much takes far longer than waking another thread.
 constexpr size_t kBytesPerHelper = 128U << 10;
 
+// A reader expands a whole bundle, even if most of its records are duplicates.
+constexpr size_t kEncryptedFrameBytesMax = 1U << 20;
+
 bool HasFrame(const Encryption& encryption, const BatchToEncrypt& batch) {
   return encryption.takes_frames() && batch.sent != nullptr &&
-         IsFrameWorthStoring(*batch.sent);
+         IsFrameWorthStoring(*batch.sent) &&
+         batch.sent->record_bytes <= kEncryptedFrameBytesMax;
 }
 
 size_t HelpersFor(const Encryption& encryption,

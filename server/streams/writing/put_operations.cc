@@ -240,8 +240,11 @@ void PutOperations::Encode(const PutRecordsRequest& request,
                            const Stream& stream, const Encryption& encryption,
                            const std::vector<GroupPut>& groups) const {
   if (encryption.key == nullptr || groups.empty()) {
-    return EncodeBatches(request, groups,
-                         parts_.gate->HasReached(kPassedFramesFormatLevel));
+    // To throttle a frame, the leader's event loop would have to expand it.
+    const bool passes_frames =
+        parts_.gate->HasReached(kPassedFramesFormatLevel) &&
+        !(parts_.rates->limit_any() && parts_.rates->LimitsStream(stream.name));
+    return EncodeBatches(request, groups, passes_frames);
   }
   std::vector<BatchToEncrypt> batches;
   for (const GroupPut& group : groups) {

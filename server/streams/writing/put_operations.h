@@ -16,6 +16,7 @@
 #include "replication/workers.h"
 #include "server/base/api/api.h"
 #include "server/base/api/feature_gate.h"
+#include "server/base/api/rate_limits.h"
 #include "server/base/api/router.h"
 #include "server/base/api/timers.h"
 #include "server/base/limits/admission.h"
@@ -36,6 +37,7 @@ class PutOperations {
     Router* router = nullptr;
     Replicas* replicas = nullptr;
     const FeatureGate* gate = nullptr;
+    const RateLimits* rates = nullptr;
     const ShardLogs* logs = nullptr;
     FreshShards* fresh_shards = nullptr;
     Admission* admission = nullptr;

@@ -206,15 +206,12 @@ TEST_F(ClientTest, AReaderRenewsAnExpiredIteratorWhereItWas) {
   EXPECT_EQ(data, "01234");
 }
 
-TEST_F(ClientTest, AReaderDoesNotAdvancePastACorruptBlock) {
+TEST_F(ClientTest, AReaderReadsACorruptBlockAgainAsRecords) {
   MakeStream("s");
   ASSERT_TRUE(client_->PutRecord(Record("x")).ok());
   ShardReader reader(*client_, "s", "shardId-000000000000", FromTrimHorizon());
   ViewPage page;
   fake_.SetReadFault(testing::FakeTrireme::Fault::kCorruptBlock);
-  EXPECT_EQ(Reason(reader.Read(&page)), kCorruptBlock);
-  EXPECT_TRUE(page.records.empty());
-  fake_.SetReadFault(testing::FakeTrireme::Fault::kNone);
   ASSERT_TRUE(reader.Read(&page).ok());
   ASSERT_EQ(page.records.size(), 1u);
   EXPECT_EQ(page.records[0].data(), "x");

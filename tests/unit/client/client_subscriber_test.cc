@@ -99,12 +99,11 @@ TEST_F(SubscriberTest, GivesViewsOfBlocksAndOfRecords) {
   EXPECT_EQ(last, fake_.records("s").back().sequence_number());
 }
 
-TEST_F(SubscriberTest, EndsAtACorruptBlockWithoutAnyRecordOfItsEvent) {
+TEST_F(SubscriberTest, ReadsTheEventOfACorruptBlockAgainAsRecords) {
   Put(0, 3);
   fake_.SetReadFault(testing::FakeTrireme::Fault::kCorruptBlock);
   Subscriber subscriber(*client_, Options(FromTrimHorizon()));
-  EXPECT_EQ(Reason(subscriber.Wait()), kCorruptBlock);
-  ExpectGot(0, 0);
+  ExpectGot(0, 3);
 }
 
 TEST_F(SubscriberTest, LatestLeavesOutWhatIsThere) {

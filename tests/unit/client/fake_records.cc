@@ -61,7 +61,8 @@ class FakeTrireme::RecordsService : public v1::Records::Service {
       absl::MutexLock lock(&fake_.mu_);
       if (Status s = fake_.Enter("PutRecordsStream"); !s.ok()) return s;
       if (!fake_.is_release_04_)
-        context->AddInitialMetadata(kEncodedRecordsKey, "1");
+        for (const char* key : {kEncodedRecordsKey, kStoresHeadersKey})
+          context->AddInitialMetadata(key, "1");
     }
     stream->SendInitialMetadata();
     v1::PutRecordsRequest request;

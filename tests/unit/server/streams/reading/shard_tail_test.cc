@@ -165,9 +165,25 @@ TEST_F(ShardTailsTest, BlocksAreHeldFromWhenSomebodyLooksForThem) {
   EXPECT_EQ(Find(MakeCounter(5, 2)).place, ShardTails::Place::kHeld);
 }
 
+TEST_F(ShardTailsTest, ABlockDoesNotKeepTheDuplicatesOfItsEntry) {
+  const ShardKey other = ShardOf(1, 1);
+  AwaitRecords();
+  AwaitRecords(other);
+  const CommittedEntry entry =
+      Entry(1, 5,
+            RecordsPayload(1, {{kShard, {std::string(1000, 'n')}},
+                               {other, {std::string(9000, 'd')}}}));
+  ApplyResult result = ResultOf(entry);
+  result.batches.at(1).written = {other};
+  tails_.OnApplied(entry, result);
+  EXPECT_EQ(Find(MakeCounter(5, 0)).blocks.size(), 1U);
+  EXPECT_EQ(entry.payload.use_count(), 1);
+}
+
 TEST_F(ShardTailsTest, ABlockDoesNotKeepWhatItsEntryHasForUnreadShards) {
   const ShardKey other = ShardOf(1, 1);
-  const DataByShard data = {{kShard, {"read"}}, {other, {"much"}}};
+  const DataByShard data = {{kShard, {"read" + std::string(1000, 'r')}},
+                            {other, {std::string(1000, 'u')}}};
   AwaitRecords();
   const CommittedEntry partly = Entry(1, 5, RecordsPayload(1, data));
   tails_.OnApplied(partly, ResultOf(partly));
