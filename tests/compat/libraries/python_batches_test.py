@@ -363,6 +363,13 @@ class BlocksTest(NodeTestCase):
         self.assertEqual(dataclasses.asdict(read[2])["sequence_number"], number_at(2))
         self.assertEqual(read[2].arrival_time.timestamp(), 1.5)
 
+    def test_a_program_can_make_records_as_with_release_0_4(self):
+        made = trireme.Record(b"(a", "größe", "s", number_at(0), 0, 1_500)
+        first, _, last = unpacked(block_of(self.RECORDS))
+        self.assertEqual(made, first)
+        last.data, last.key = made.data, made.key
+        self.assertEqual(dataclasses.replace(last, sequence_number=number_at(0)), made)
+
     def test_a_block_must_have_exactly_its_records(self):
         whole = encoded(*self.RECORDS)
         for changes in (
