@@ -5,9 +5,7 @@
 #include <atomic>
 #include <csignal>
 #include <cstdlib>
-#include <fstream>
 #include <iostream>
-#include <iterator>
 #include <latch>
 #include <memory>
 #include <string>
@@ -33,17 +31,6 @@ using Arguments = std::vector<std::string>;
 void Say(absl::string_view kind, absl::string_view text) {
   const std::string line = absl::StrCat(kind, " ", text, "\n");
   if (::write(STDOUT_FILENO, line.data(), line.size()) < 0) std::abort();
-}
-
-// `next` returns false at the end of the records.
-template <typename Next>
-absl::Status PutAll(Client& client, const std::string& stream, Next next) {
-  ProducerOptions options;
-  options.stream_name = stream;
-  Producer producer(client, std::move(options));
-  for (ProducerRecord record; next(&record); record = {})
-    CLIENT_RETURN_IF_ERROR(producer.Put(std::move(record), nullptr));
-  return producer.Close();
 }
 
 absl::Status Upload(Client& client, const Arguments& arguments) {
@@ -117,17 +104,21 @@ absl::Status Forget(Client& client, const Arguments& arguments) {
 }
 
 absl::Status Produce(Client& client, const Arguments& arguments) {
-  return PutAll(client, arguments.at(0), [](ProducerRecord* record) {
+  ProducerOptions options;
+  options.stream_name = arguments.at(0);
+  Producer producer(client, std::move(options));
+  for (ProducerRecord record; std::cin >> record.partition_key >> record.data;
+       record = {}) {
     std::string rest;
-    if (!(std::cin >> record->partition_key >> record->data)) return false;
     std::getline(std::cin, rest);
     for (const auto word : absl::StrSplit(rest, ' ', absl::SkipEmpty())) {
       std::pair<std::string, std::string> header = absl::StrSplit(word, '=');
-      record->headers.push_back(
+      record.headers.push_back(
           {std::move(header.first), std::move(header.second)});
     }
-    return true;
-  });
+    CLIENT_RETURN_IF_ERROR(producer.Put(std::move(record), nullptr));
+  }
+  return producer.Close();
 }
 
 // Prints each record's line number when it is sent and when it is stored.
@@ -149,25 +140,6 @@ absl::Status Trace(Client& client, const Arguments& arguments) {
     CLIENT_RETURN_IF_ERROR(producer.Put(record, report));
   }
   return producer.Close();
-}
-
-absl::Status Bench(Client& client, const Arguments& arguments) {
-  constexpr size_t kRecordBytes = 1024;
-  std::ifstream file(arguments.at(1), std::ios::binary);
-  const std::string samples(std::istreambuf_iterator<char>(file), {});
-  const size_t count = std::stoul(arguments.at(2));
-  const size_t keys = std::stoul(arguments.at(3));
-  const absl::Time began = absl::Now();
-  size_t i = 0;
-  const auto next = [&](ProducerRecord* record) {
-    record->partition_key = absl::StrCat("key-", i % keys);
-    record->data =
-        samples.substr(i * kRecordBytes % samples.size(), kRecordBytes);
-    return i++ < count;
-  };
-  CLIENT_RETURN_IF_ERROR(PutAll(client, arguments.at(0), next));
-  std::cout << absl::ToDoubleSeconds(absl::Now() - began) << "\n";
-  return absl::OkStatus();
 }
 
 class Printer : public RecordProcessor {
@@ -243,7 +215,6 @@ absl::Status Run(absl::string_view command, const Arguments& arguments) {
   if (command == "share") return Share(*client, arguments);
   if (command == "forget") return Forget(*client, arguments);
   if (command == "trace") return Trace(*client, arguments);
-  if (command == "bench") return Bench(*client, arguments);
   return Consume(*client, arguments, blocked);
 }
 

@@ -12,7 +12,6 @@ import re
 import signal
 import sys
 import threading
-import time
 
 import trireme
 import trireme.aio
@@ -101,18 +100,6 @@ def subscribe(client, stream, positions_file, limit):
         for record in itertools.islice(subscriber, int(limit)):
             say_record(record)
         path.write_text(json.dumps(subscriber.positions()))
-
-
-def bench(client, stream, samples_file, count, key_count):
-    samples = pathlib.Path(samples_file).read_bytes()
-    records = [samples[at : at + 1024] for at in range(0, len(samples), 1024)]
-    keys = [f"key-{number}" for number in range(int(key_count))]
-    pairs = zip(itertools.cycle(records), itertools.cycle(keys))
-    began = time.perf_counter()
-    with client.producer(stream) as producer:
-        for data, key in itertools.islice(pairs, int(count)):
-            producer.put(data, key)
-    say(time.perf_counter() - began)
 
 
 async def produce_async(client, stream):

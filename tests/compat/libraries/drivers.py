@@ -5,7 +5,6 @@ Each library has a small program, its driver, with the same commands:
   produce STREAM                         puts each RECORD line of standard input
   consume STREAM GROUP LEASE_MS LIMIT    works until SIGTERM, or for LIMIT records
   subscribe STREAM POSITIONS_FILE LIMIT  reads LIMIT records; C++ does not have it
-  bench STREAM SAMPLES_FILE COUNT KEYS   prints the seconds that the puts have taken
   upload STREAM TIMEOUT_MS               as produce, with that timeout, uncompressed
   share STREAM CALLERS                   all put, and then each in turn flushes twice
   forget STREAM ENDING                   as produce, but ignores errors; C++ and Go

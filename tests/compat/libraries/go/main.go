@@ -70,26 +70,9 @@ func subscribe(ctx context.Context, client *trireme.Client, stream string, argum
 	return os.WriteFile(arguments[0], must(json.Marshal(subscriber.Positions())), 0o600)
 }
 
-func bench(ctx context.Context, client *trireme.Client, stream string, arguments []string) error {
-	const size = 1024
-	samples := must(os.ReadFile(arguments[0]))
-	keys := must(strconv.Atoi(arguments[2]))
-	began := time.Now()
-	producer := client.NewProducer(stream, nil)
-	var err error
-	for i := range must(strconv.Atoi(arguments[1])) {
-		data := samples[i*size%len(samples):][:size]
-		message := trireme.Message{Key: "key-" + strconv.Itoa(i%keys), Data: data}
-		err = errors.Join(err, producer.Put(ctx, message, nil))
-	}
-	err = errors.Join(err, producer.Close(ctx))
-	fmt.Println(time.Since(began).Seconds())
-	return err
-}
-
 func main() {
 	commands := map[string]func(context.Context, *trireme.Client, string, []string) error{
-		"produce": produce, "consume": consume, "subscribe": subscribe, "bench": bench,
+		"produce": produce, "consume": consume, "subscribe": subscribe,
 		"upload": upload, "share": share, "forget": forget, "forward": forward,
 	}
 	client := must(trireme.NewClient(trireme.Config{}))
