@@ -73,7 +73,6 @@ struct Flags {
   std::string output = "table";
   std::string json;
   bool writes_samples = false;
-  std::string samples;
   std::vector<int> processes = {3, 1};
   Scale scale;
 };
@@ -107,8 +106,6 @@ void AddFlags(CLI::App& app, Flags& flags) {
   app.add_flag(
       "--write-samples", flags.writes_samples,
       "only write the records of the benchmarks to files in --directory");
-  app.add_option("--samples", flags.samples,
-                 "a directory with other records, in the same files");
   app.add_option("--bin", flags.scale.places.bin, "where the programs are")
       ->required();
   app.add_option("--directory", flags.scale.places.directory,
@@ -145,7 +142,6 @@ int Main(int argc, char** argv) {
     WriteSampleFiles(flags.scale.places.directory);
     return 0;
   }
-  if (!flags.samples.empty()) ReadSampleFiles(flags.samples);
   std::vector<Row> rows;
   const auto measure = [&](const NamedRow& row, int processes) {
     std::cerr << "bench: " << row.name << std::endl;

@@ -3,11 +3,9 @@
 #include <atomic>
 #include <cstdint>
 #include <fstream>
-#include <iterator>
 #include <map>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "proto/common/check.h"
 
@@ -24,18 +22,6 @@ const SampleRecords& Samples(size_t record_bytes, SampleKind kind) {
   const absl::MutexLock lock(&samples_mu);
   return known_samples.try_emplace({record_bytes, kind}, kind, record_bytes)
       .first->second;
-}
-
-void ReadSampleFiles(const std::string& directory) {
-  const absl::MutexLock lock(&samples_mu);
-  for (const size_t bytes : {1'024, 100}) {
-    const std::string path = absl::StrCat(directory, "/json-", bytes);
-    std::ifstream file(path, std::ios::binary);
-    std::string all(std::istreambuf_iterator<char>(file), {});
-    CHECK(all.size() >= bytes, "no records in " + path);
-    known_samples.try_emplace({bytes, SampleKind::kJson}, std::move(all),
-                              bytes);
-  }
 }
 
 std::string NextSample(size_t record_bytes) {

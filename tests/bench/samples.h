@@ -23,8 +23,6 @@ std::string NextSample(size_t record_bytes);
 // Writes json-1024, json-100 and random-1024, which the loads of other brokers
 // read. Each file has records of one size, with nothing between them.
 void WriteSampleFiles(const std::string& directory);
-// Replaces the JSON events of those two sizes. Call it before Samples.
-void ReadSampleFiles(const std::string& directory);
 
 }  // namespace trireme::bench
 
