@@ -103,6 +103,7 @@ TEST_F(SubscriberTest, ReadsTheEventOfACorruptBlockAgainAsRecords) {
   Put(0, 3);
   fake_.SetReadFault(testing::FakeTrireme::Fault::kCorruptBlock);
   Subscriber subscriber(*client_, Options(FromTrimHorizon()));
+  ASSERT_TRUE(EventuallyGot(3));
   ExpectGot(0, 3);
 }
 
