@@ -145,7 +145,7 @@ void EncodeProposal(const ForwardedProposal& proposal,
     encoded->set_stream(put.shard.stream.value());
     encoded->set_shard(put.shard.shard.value());
     encoded->set_record_count(put.record_count);
-    encoded->set_is_compressed(put.is_compressed());
+    if (put.is_compressed()) encoded->set_frame_crc(Crc32c(put.batch));
     if (put.stamp != nullptr) EncodeStamp(*put.stamp, encoded->mutable_stamp());
   }
   for (const RateCharge& charge : proposal.body->charges) {
@@ -160,18 +160,29 @@ void EncodeProposal(const ForwardedProposal& proposal,
 
 // What is proposed here ends in the log of every replica, and none could apply
 // a batch that is not what it says: it is looked at before.
-absl::Status CheckPut(const PutBatch& put, absl::string_view batch) {
-  RecordBatchReader reader(batch);
+absl::Status CheckForwardedRecords(const PutBatch& put) {
+  RecordBatchReader reader(put.batch);
   uint64_t records = 0;
-  for (RecordView record; reader.Next(&record); ++records) {
-    if (record.is_sealed && put.is_compressed())
-      return absl::InvalidArgumentError("a forwarded frame is encrypted");
-  }
+  for (RecordView record; reader.Next(&record);)
+    records += 1 + reader.SkipRestOfBundle().count;
   if (!reader.status().ok() || records == 0 || records != put.record_count) {
     return absl::InvalidArgumentError(
         absl::StrCat("a forwarded batch of ", put.batch.size(), " bytes holds ",
                      records, " records; it should hold ", put.record_count));
   }
+  return absl::OkStatus();
+}
+
+// The sender has expanded and checked its records.
+absl::Status CheckForwardedFrame(const PutBatch& put, uint32_t crc) {
+  if (Crc32c(put.batch) == crc && put.record_count > 0 &&
+      put.record_count <= put.expanded_bytes / kRecordHeaderBytes)
+    return absl::OkStatus();
+  return absl::InvalidArgumentError("a forwarded frame is corrupt");
+}
+
+absl::Status CheckForwardedStamp(const PutBatch& put) {
+  const uint32_t records = put.record_count;
   if (put.stamp != nullptr &&
       (put.stamp->numbers.size() != records || put.stamp->producer.empty() ||
        put.stamp->producer.size() > kProducerIdBytesMax)) {
@@ -191,16 +202,14 @@ absl::StatusOr<PutBatch> DecodePut(v1::PutBatch& wire) {
     put.stamp = std::make_shared<const ProducerStamp>(
         DecodeStamp(wire.mutable_stamp()));
   }
-  if (!wire.is_compressed()) {
-    RETURN_IF_ERROR(CheckPut(put, put.batch));
+  if (wire.has_frame_crc()) {
+    put.expanded_bytes = ExpandedBytes(put.batch).value_or(0);
+    RETURN_IF_ERROR(CheckForwardedFrame(put, wire.frame_crc()));
+  } else {
+    RETURN_IF_ERROR(CheckForwardedRecords(put));
     put.unbundled_bytes = UnbundledBytes(put.batch);
-    return put;
   }
-  std::string expanded;
-  if (!ExpandBatch(put.batch, &expanded).ok())
-    return absl::InvalidArgumentError("a forwarded frame is corrupt");
-  put.expanded_bytes = static_cast<uint32_t>(expanded.size());
-  RETURN_IF_ERROR(CheckPut(put, expanded));
+  RETURN_IF_ERROR(CheckForwardedStamp(put));
   return put;
 }
 
@@ -238,8 +247,9 @@ absl::StatusOr<ForwardedProposal> DecodeProposal(v1::ForwardedProposal& wire) {
   uint64_t records = 0;
   body->puts.reserve(static_cast<size_t>(wire.puts_size()));
   for (v1::PutBatch& put : *wire.mutable_puts()) {
-    ASSIGN_OR_RETURN(body->puts.emplace_back(), DecodePut(put));
     records += put.record_count();
+    if (records > kEntryPositionsMax) continue;  // It is rejected below.
+    ASSIGN_OR_RETURN(body->puts.emplace_back(), DecodePut(put));
   }
   if (body->needs_own_entry() && HasShardTwice(body->puts)) {
     return absl::InvalidArgumentError(

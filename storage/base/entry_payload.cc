@@ -105,8 +105,9 @@ absl::Status AddStamps(v1::EntryStamps* stamps,
             ? 0
             : batch.stamped.back().first +
                   uint64_t{batch.stamped.back().stamp->numbers.size()};
-    const auto count = static_cast<uint64_t>(encoded.stamp().numbers_size());
-    if (count == 0 || encoded.first() < end ||
+    const uint64_t count = uint64_t{encoded.stamp().following_count()} +
+                           encoded.stamp().numbers_size();
+    if (encoded.stamp().numbers().empty() || encoded.first() < end ||
         encoded.first() + count > batch.record_count)
       return MalformedPayload(
           "a producer stamp refers to an invalid range of records");

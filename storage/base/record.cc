@@ -48,6 +48,9 @@ size_t UnbundledBytes(absl::string_view batch) {
   for (RecordView record; reader.Next(&record);) {
     bytes += kRecordHeaderBytes + ContentBytes(record) +
              (record.is_sealed ? kSealBytes : 0);
+    const RecordTotals others = reader.SkipRestOfBundle();
+    bytes +=
+        others.count * (kRecordHeaderBytes + kSealBytes) + others.content_bytes;
   }
   return std::max(bytes, batch.size());
 }
@@ -101,6 +104,23 @@ bool RecordBatchReader::Next(RecordView* record) {
   status_ = absl::DataLossError("malformed record in a batch");
   rest_ = {};
   return false;
+}
+
+RecordTotals RecordBatchReader::SkipRestOfBundle() {
+  RecordTotals totals;
+  if (bundle_.empty()) return totals;
+  absl::string_view rest = rest_;
+  for (; rest.size() >= kRecordHeaderBytes;
+       rest.remove_prefix(kRecordHeaderBytes)) {
+    const auto bytes = LoadLittle<uint32_t>(rest.data() + 4);
+    if (LoadLittle<uint16_t>(rest.data() + 2) != kSameBundleFlag ||
+        bytes > kExpandedBatchBytesMax)
+      break;
+    ++totals.count;
+    totals.content_bytes += bytes;
+  }
+  rest_ = rest;
+  return totals;
 }
 
 bool RecordBatchReader::Take(RecordView* record) {

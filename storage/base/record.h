@@ -101,6 +101,11 @@ class RecordBatchWriter {
   const char* bundle_ = nullptr;  // Of the previous record.
 };
 
+struct RecordTotals {
+  uint32_t count = 0;
+  size_t content_bytes = 0;
+};
+
 // Reads a batch from front to back. The bytes must outlive the reader.
 class RecordBatchReader {
  public:
@@ -108,6 +113,9 @@ class RecordBatchReader {
 
   // False at the end or at the first malformed record; status() tells which.
   bool Next(RecordView* record);
+  // Passes the records that share the bundle of the last one. That is much
+  // faster than reading them.
+  RecordTotals SkipRestOfBundle();
   // DataLoss when the batch ends in the middle of a record.
   const absl::Status& status() const { return status_; }
   // The bytes after the records that have been read.

@@ -135,28 +135,6 @@ std::string SequenceNumber::ToString() const {
   return text;
 }
 
-// Adds eight digits at a time. With 246 added to each digit, a sum of ten
-// carries into the next byte.
-void SequenceNumber::Increment(std::string* text) {
-  constexpr char kStep[kDigits + 1] =  // 2^80, the counter's lowest bit.
-      "00000000000000000000000000000001208925819614629174706176";
-  constexpr uint64_t kEachByte = 0x0101010101010101;
-  const auto digits = [](const char* at) {
-    return SwapBytes(LoadLittle<uint64_t>(at)) & 0x0f * kEachByte;
-  };
-  CHECK(text->size() == kDigits, "not a sequence number");
-  absl::uint128 carry = 0;
-  for (size_t at = kDigits; at > 0;) {
-    at -= sizeof(uint64_t);
-    carry += digits(&(*text)[at]) + digits(&kStep[at]);
-    carry += 246 * kEachByte;
-    const uint64_t sums = absl::Uint128Low64(carry);
-    const uint64_t excess = 246 * (sums >> 7 & kEachByte);
-    StoreLittle(SwapBytes(sums - excess + '0' * kEachByte), &(*text)[at]);
-    carry >>= 64;
-  }
-}
-
 absl::StatusOr<SequenceNumber> SequenceNumber::Parse(absl::string_view text) {
   if (text.size() != kDigits) return NotOurs(text);
   for (const char c : text) {

@@ -26,9 +26,6 @@ struct SequenceNumber {
   std::string ToString() const;
   // Appends the same to `out`.
   void AppendTo(std::string* out) const;
-  // Turns a result of ToString into that for the next counter, which is much
-  // faster than printing it.
-  static void Increment(std::string* text);
   // InvalidArgument for what is not a number of layout version 2.
   static absl::StatusOr<SequenceNumber> Parse(absl::string_view text);
 

@@ -1,6 +1,7 @@
 #include "storage/shards/producer_row.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
@@ -16,10 +17,16 @@ void Encode(const ProducerRow& row, v1::ProducerRow* message) {
   message->set_shard(row.shard.value());
   message->set_shard_created_s(row.shard_created_s);
   message->set_index(row.index);
-  const int count = static_cast<int>(row.records.size());
+  auto end = row.records.end();
+  // Only format level 5 has both that flag and `following_count`.
+  while (row.is_of_one_epoch && end - row.records.begin() > 1 &&
+         end[-1] == NumberedRecord{end[-2].number + 1, end[-2].position + 1})
+    --end;
+  message->set_following_count(static_cast<uint32_t>(row.records.end() - end));
+  const int count = static_cast<int>(end - row.records.begin());
   message->mutable_numbers()->Reserve(count);
   message->mutable_positions()->Reserve(count);
-  for (const NumberedRecord& record : row.records) {
+  for (const NumberedRecord& record : std::span(row.records.begin(), end)) {
     message->add_numbers(record.number);
     message->add_positions(record.position);
   }
@@ -51,6 +58,14 @@ absl::StatusOr<ProducerRow> Decode(const Known& known,
       return absl::DataLossError("malformed position in a producer row");
     row.records.push_back({message.numbers(i), message.positions(i)});
   }
+  if (message.following_count() == 0) return row;
+  if (row.records.empty() ||
+      message.following_count() >=
+          kEntryPositionsMax - row.records.back().position)
+    return absl::DataLossError("malformed count in a producer row");
+  const NumberedRecord last = row.records.back();
+  for (uint32_t i = 1; i <= message.following_count(); ++i)
+    row.records.push_back({last.number + i, last.position + i});
   return row;
 }
 

@@ -10,7 +10,7 @@
 #include "absl/time/clock.h"
 #include "client/cli/output/format.h"
 #include "client/cli/output/record_text.h"
-#include "client/internal/format/sequence_step.h"
+#include "proto/common/records/sequence_step.h"
 
 namespace trireme::cli {
 namespace {

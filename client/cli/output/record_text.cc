@@ -1,6 +1,7 @@
 #include "client/cli/output/record_text.h"
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 
 #include "absl/strings/str_cat.h"
@@ -13,13 +14,28 @@
 namespace trireme::cli {
 namespace {
 
-// For a byte of valid UTF-8 at which PlainPrefixBytes has stopped.
-void AppendJsonEscape(char c, std::string* out) {
-  constexpr absl::string_view kEscaped = "\"\\\b\f\n\r\t";
-  constexpr absl::string_view kLetters = "\"\\bfnrt";
-  if (static_cast<unsigned char>(c) > '~') {
-    out->push_back(c);
-  } else if (const size_t index = kEscaped.find(c); index != kEscaped.npos) {
+// Appends some of the text before its first control character, and returns how
+// much. Quotes can be so frequent that a branch for them would take most of the
+// time.
+size_t AppendUntilControl(absl::string_view text, std::string* out) {
+  constexpr size_t kChunkBytes = 256;
+  std::array<char, 2 * kChunkBytes> buffer;
+  const size_t end = std::min(text.size(), kChunkBytes);
+  size_t size = 0;
+  size_t i = 0;
+  for (; i < end && static_cast<unsigned char>(text[i]) >= ' '; ++i) {
+    buffer[size] = '\\';
+    size += static_cast<size_t>((text[i] == '"') | (text[i] == '\\'));
+    buffer[size++] = text[i];
+  }
+  out->append(buffer.data(), size);
+  return i;
+}
+
+void AppendControlEscape(char c, std::string* out) {
+  constexpr absl::string_view kEscaped = "\b\f\n\r\t";
+  constexpr absl::string_view kLetters = "bfnrt";
+  if (const size_t index = kEscaped.find(c); index != kEscaped.npos) {
     out->push_back('\\');
     out->push_back(kLetters[index]);
   } else {
@@ -105,19 +121,18 @@ void AppendReadableDataFields(const std::string& data, std::string* out) {
 }  // namespace
 
 void AppendJsonString(absl::string_view text, std::string* out) {
-  size_t plain = PlainPrefixBytes<'"', '\\'>(text);
+  const size_t plain = PlainPrefixBytes<'"', '\\'>(text);
   if (plain < text.size() && !IsUtf8(text)) {
     out->append(Dump(Json(std::string(text)), false));
     return;
   }
   out->push_back('"');
-  while (plain < text.size()) {
-    out->append(text.data(), plain);
-    AppendJsonEscape(text[plain], out);
-    text.remove_prefix(plain + 1);
-    plain = PlainPrefixBytes<'"', '\\'>(text);
+  out->append(text.data(), plain);
+  for (text.remove_prefix(plain); !text.empty();) {
+    const size_t taken = AppendUntilControl(text, out);
+    if (taken == 0) AppendControlEscape(text.front(), out);
+    text.remove_prefix(std::max<size_t>(taken, 1));
   }
-  out->append(text.data(), text.size());
   out->push_back('"');
 }
 

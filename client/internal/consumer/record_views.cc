@@ -5,11 +5,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "client/error.h"
-#include "client/internal/format/sequence_step.h"
 #include "client/status_macros.h"
 #include "proto/common/records/batch_compression.h"
 #include "proto/common/records/plain_record.h"
 #include "proto/common/records/record_headers.h"
+#include "proto/common/records/sequence_step.h"
 
 namespace trireme::client {
 namespace {

@@ -237,7 +237,7 @@ void ProducerLane::TellPacks(Sent& sent, const v1::PutRecordsResponse& answer,
     outcome->sequence_number = result.first_sequence_number();
     for (Member& member : pack.members()) {
       if (member.done) member.done(outcome);
-      AdvanceSequenceNumber(1, &outcome->sequence_number);
+      IncrementSequenceNumber(&outcome->sequence_number);
     }
   }
   // What callbacks hold is let go of before Flush returns.

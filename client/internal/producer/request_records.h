@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "client/internal/format/sequence_step.h"
 #include "client/internal/producer/container.h"
 #include "client/internal/producer/pack.h"
 #include "proto/common/records/batch_compression.h"
+#include "proto/common/records/sequence_step.h"
 #include "trireme/v1/records.pb.h"
 
 namespace trireme::client {
@@ -87,7 +87,7 @@ void RequestRecords::ForEach(const v1::PutRecordsResponse& answer,
     written.set_sequence_number(result.first_sequence_number());
     for (const uint32_t container : batch) {
       settle(container, written);
-      AdvanceSequenceNumber(1, written.mutable_sequence_number());
+      IncrementSequenceNumber(written.mutable_sequence_number());
     }
   }
 }

@@ -7,6 +7,7 @@
 #include "proto/common/check.h"
 #include "proto/common/records/batch_compression.h"
 #include "proto/common/records/record_headers.h"
+#include "proto/common/records/sequence_step.h"
 #include "server/base/encryption/record_encryption.h"
 #include "storage/base/errors.h"
 #include "storage/base/record.h"
@@ -277,15 +278,13 @@ class BlockEncoder {
     // It must save more than its own block and the next one take.
     if (frame.size() + 2 * kOverheadBytes > expanded) return false;
     RecordBatchReader reader = *rest;
-    size_t listed = kRecordHeaderBytes + ContentBytes(first);
-    uint32_t count = 1;
-    for (RecordView next; listed < expanded; ++count) {
-      if (!reader.Next(&next) || next.data.data() != first.data.data() ||
-          next.member->position != count)
-        return false;
-      listed += kRecordHeaderBytes + ContentBytes(next);
-    }
-    if (listed != expanded) return false;
+    const RecordTotals others = reader.SkipRestOfBundle();
+    const uint32_t count = 1 + others.count;
+    // Every record takes some bytes, and none is listed twice.
+    if (count * kRecordHeaderBytes + ContentBytes(first) +
+            others.content_bytes !=
+        expanded)
+      return false;
     *rest = std::move(reader);
     AppendPlain();
     AppendBlock(frame, count, /*is_compressed=*/true, expanded);
@@ -350,7 +349,7 @@ absl::StatusOr<std::string> EncodeRecords(const BatchOrigin& origin,
       record = *plain;
     }
     AppendEncoded(record, number, arrival.view(), &out);
-    SequenceNumber::Increment(&number);
+    IncrementSequenceNumber(&number);
   }
   RETURN_IF_ERROR(reader.status());
   return out;

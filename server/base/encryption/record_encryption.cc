@@ -19,6 +19,9 @@ constexpr size_t kBundleIdBytes = sizeof(DataKeyNumber) + Nonce::kBytes;
 // itself.
 constexpr size_t kBundleExtraBytes = 11;
 
+// zstd takes microseconds even for a smaller one, which seldom shrinks.
+constexpr size_t kCompressedBundleBytesMin = 160;
+
 static_assert(RecordEncryptor::kBundleBytesMax / kRecordHeaderBytes <=
                   UINT16_MAX,
               "a position in a bundle has 16 bits");
@@ -76,7 +79,9 @@ void RecordEncryptor::AppendBundle(char codec, absl::string_view text,
 }
 
 absl::string_view RecordEncryptor::Compress(char* codec) {
-  if (encryption_.form != Encryption::Form::kCompressedBundles) return records_;
+  if (encryption_.form != Encryption::Form::kCompressedBundles ||
+      records_.size() < kCompressedBundleBytesMin)
+    return records_;
   thread_local Compressor compressor(Compressor::Use::kEncryption);
   absl::string_view text = compressor.Compress(records_, &frame_);
   if (text.empty()) {

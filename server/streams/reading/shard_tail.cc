@@ -51,9 +51,7 @@ void ShardTails::OnApplied(const CommittedEntry& entry,
   std::vector<Aged> excess;
   {
     absl::MutexLock lock(&mu_);
-    // A block that kept its entry would keep more than it is charged with.
-    const bool must_copy =
-        ChargedBytesOf(result.batches) < entry.payload->size() / 4 * 3;
+    std::optional<size_t> charged;
     for (const AppliedBatch& applied : result.batches) {
       const ShardBatch& batch = applied.written;
       if (!applied.status.ok() || batch.record_count == 0) continue;
@@ -66,6 +64,9 @@ void ShardTails::OnApplied(const CommittedEntry& entry,
         tail.held_from = tail.tip;
         continue;
       }
+      if (!charged.has_value()) charged = ChargedBytesOf(result.batches);
+      // A block that kept its entry would keep more than it is charged with.
+      const bool must_copy = *charged < entry.payload->size() / 4 * 3;
       const Payload owner = must_copy ? MakePayload(std::string(batch.batch))
                                       : applied.OwnerOr(entry.payload);
       const StoredBlock block{
@@ -277,9 +278,13 @@ absl::StatusOr<EncodedBatch> ShardTails::Encode(TailBlock& block,
 }
 
 bool ShardTails::Wait(ShardKey shard, Counter from,
-                      std::shared_ptr<TailWaiter> waiter) {
+                      std::shared_ptr<TailWaiter> waiter, Audience* audience) {
   absl::MutexLock lock(&mu_);
   Tail& tail = tails_[shard];
+  if (audience != nullptr) {
+    if (tail.audience == nullptr) tail.audience = std::make_shared<char>();
+    if (audience->token_ != tail.audience) audience->token_ = tail.audience;
+  }
   tail.asked_at = tail.tip;
   if (tail.known && tail.tip > from) return false;
   tail.waiters.push_back(std::move(waiter));

@@ -83,11 +83,11 @@ void SetRecords(uint32_t count, v1::PutBatch* put) {
   for (uint32_t i = 0; i < count; ++i) AppendRecord({"key", ""}, &batch);
   put->set_record_count(count);
   put->set_batch(std::move(batch));
-  put->set_is_compressed(false);
+  put->clear_frame_crc();
   if (put->has_stamp()) {
     put->mutable_stamp()->clear_numbers();
-    for (uint32_t i = 0; i < count; ++i)
-      put->mutable_stamp()->add_numbers(100 + i);
+    put->mutable_stamp()->add_numbers(100);
+    put->mutable_stamp()->set_following_count(count - 1);
     for (int i = 0; i < put->stamp().predecessor_positions_size(); ++i) {
       put->mutable_stamp()->set_predecessor_positions(i, i);
       put->mutable_stamp()->set_predecessor_numbers(i, 50 + i);
@@ -243,8 +243,9 @@ TEST(WireTest, EveryFieldOfAValueHasOneOnTheWire) {
   EXPECT_EQ(FieldCount<PutPlace>(), WireFieldCount<v1::PutPlace>());
   EXPECT_EQ(FieldCount<RecordFate>() - 1 + FieldCount<SequenceNumber>(),
             WireFieldCount<v1::RecordFate>());
-  // Each field of the predecessors has a list of its own.
-  EXPECT_EQ(FieldCount<ProducerStamp>() - 1 + FieldCount<Predecessor>(),
+  // Each field of the predecessors has a list, and the numbers have a count
+  // too.
+  EXPECT_EQ(FieldCount<ProducerStamp>() + FieldCount<Predecessor>(),
             WireFieldCount<v1::ProducerStamp>());
   EXPECT_EQ(FieldCount<ForwardedRead>(), WireFieldCount<v1::ForwardedRead>());
   EXPECT_EQ(FieldCount<QueueReport>(), WireFieldCount<v1::QueueReport>());
@@ -266,20 +267,21 @@ TEST(WireTest, AForwardedFrameIsCheckedAndStaysCompressed) {
   std::string room;
   const std::string frame(Compressor().Compress(put.batch(), &room));
   put.set_batch(frame);
-  put.set_is_compressed(true);
+  put.set_frame_crc(Crc32c(frame));
 
   v1::Envelope copy = wire;
   const absl::StatusOr<Envelope> decoded = DecodeEnvelope(copy);
   ASSERT_TRUE(decoded.ok()) << decoded.status();
   EXPECT_EQ(decoded->proposals[0].body->puts[0].batch, frame);
   EXPECT_EQ(decoded->proposals[0].body->puts[0].expanded_bytes, bytes);
-  EXPECT_TRUE(EncodeEnvelope(*decoded).proposals(0).puts(0).is_compressed());
+  EXPECT_EQ(EncodeEnvelope(*decoded).proposals(0).puts(0).frame_crc(),
+            Crc32c(frame));
 
   copy = wire;
   *copy.mutable_proposals(0)->add_puts() = put;
   EXPECT_EQ(Refusal(copy).message(),
             "a forwarded proposal with a frame names a shard twice");
-  put.set_record_count(99);
+  put.set_record_count(1000);
   EXPECT_TRUE(absl::IsInvalidArgument(Refusal(wire)));
   put.set_record_count(100);
   put.mutable_batch()->pop_back();

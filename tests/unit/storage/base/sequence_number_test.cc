@@ -3,6 +3,7 @@
 #include <random>
 
 #include "gtest/gtest.h"
+#include "proto/common/records/sequence_step.h"
 #include "storage/base/errors.h"
 
 namespace trireme {
@@ -71,13 +72,13 @@ TEST(SequenceNumberTest, AnIncrementedTextIsThatOfTheNextCounter) {
                           random() >> 2 >> i % 62, random() % kCreatedAt};
     std::string text = number.ToString();
     for (int step = 0; step < 200; ++step) {
-      SequenceNumber::Increment(&text);
+      IncrementSequenceNumber(&text);
       ++number.counter;
       ASSERT_EQ(text, number.ToString());
     }
   }
   std::string nines = "4" + std::string(55, '9');
-  SequenceNumber::Increment(&nines);
+  IncrementSequenceNumber(&nines);
   EXPECT_EQ(nines, "50000000000000000000000000000001208925819614629174706175");
 }
 

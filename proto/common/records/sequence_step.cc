@@ -1,11 +1,14 @@
-#include "client/internal/format/sequence_step.h"
+#include "proto/common/records/sequence_step.h"
 
 #include <algorithm>
 #include <bit>
 #include <cstddef>
 #include <cstring>
 
-namespace trireme::client {
+#include "absl/numeric/int128.h"
+#include "proto/common/check.h"
+
+namespace trireme {
 namespace {
 
 // A number is added in groups of eight digits, each of which is one word.
@@ -58,4 +61,29 @@ bool AdvanceSequenceNumber(uint32_t records, std::string* number) {
   return carry == 0;
 }
 
-}  // namespace trireme::client
+// Adding 246 to each digit makes a sum of ten or more carry into the next byte.
+void IncrementSequenceNumber(std::string* number) {
+  constexpr char kStep[8 * kDigitGroups + 1] =
+      "00000000000000000000000000000001208925819614629174706176";
+  constexpr size_t kStepBegin = 24;  // The groups before it are zero.
+  constexpr uint64_t kEachByte = 0x0101010101010101;
+  const auto digits = [](const char* at) {
+    uint64_t word = 0;
+    std::memcpy(&word, at, sizeof(word));
+    return __builtin_bswap64(word - kZeroDigits);
+  };
+  CHECK(number->size() == 8 * kDigitGroups, "not a sequence number");
+  absl::uint128 carry = 0;
+  for (size_t at = number->size(); at > 0 && (at > kStepBegin || carry != 0);) {
+    at -= sizeof(uint64_t);
+    carry += digits(number->data() + at) + digits(&kStep[at]);
+    carry += 246 * kEachByte;
+    const uint64_t sums = absl::Uint128Low64(carry);
+    const uint64_t excess = 246 * (sums >> 7 & kEachByte);
+    const uint64_t word = __builtin_bswap64(sums - excess) + kZeroDigits;
+    std::memcpy(number->data() + at, &word, sizeof(word));
+    carry >>= 64;
+  }
+}
+
+}  // namespace trireme
