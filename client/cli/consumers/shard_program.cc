@@ -16,7 +16,6 @@ namespace trireme::cli {
 namespace {
 
 using client::Checkpointer;
-using client::IsSequenceNumber;
 using client::RecordPosition;
 
 // How often the program is looked after.
@@ -40,14 +39,14 @@ absl::Status Interrupted() {
 
 std::optional<Acknowledgement> ParseAcknowledgement(absl::string_view line) {
   line = absl::StripAsciiWhitespace(line);
-  if (IsSequenceNumber(line)) return Acknowledgement{std::string(line), {}};
+  if (IsFullSequenceNumber(line)) return Acknowledgement{std::string(line), {}};
   if (line.empty() || line.front() != '{') return std::nullopt;
   const Json json = Json::parse(line, nullptr, /*allow_exceptions=*/false);
   if (!json.is_object()) return std::nullopt;
   const auto number = json.find("SequenceNumber");
   if (number == json.end() || !number->is_string()) return std::nullopt;
   Acknowledgement ack{number->get<std::string>(), {}};
-  if (!IsSequenceNumber(ack.sequence_number)) return std::nullopt;
+  if (!IsFullSequenceNumber(ack.sequence_number)) return std::nullopt;
   const auto sub = json.find("SubSequenceNumber");
   if (sub == json.end()) return ack;
   if (!sub->is_number_unsigned()) return std::nullopt;

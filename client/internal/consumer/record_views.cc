@@ -25,7 +25,7 @@ absl::Status BadBlock(const v1::RecordBlock& block, absl::string_view why) {
 
 // Checks all but the records, and returns the buffer space that they need.
 absl::StatusOr<size_t> SpaceForBlock(const v1::RecordBlock& block) {
-  if (!IsSequenceNumber(block.first_sequence_number()))
+  if (!IsFullSequenceNumber(block.first_sequence_number()))
     return absl::DataLossError("a block has an invalid sequence number");
   if (block.record_count() == 0) return BadBlock(block, "it has no records");
   std::string last = block.first_sequence_number();

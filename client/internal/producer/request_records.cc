@@ -136,7 +136,7 @@ bool RequestRecords::AreAnsweredBy(const v1::PutRecordsResponse& answer) const {
         const std::string& first = result.first_sequence_number();
         return first.empty()
                    ? AreOutcomes(result.records(), batch.positions.size())
-                   : IsSequenceNumber(first);
+                   : IsFullSequenceNumber(first);
       });
 }
 

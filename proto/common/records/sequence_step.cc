@@ -42,7 +42,7 @@ void WriteDigitGroup(uint64_t value, char* digits) {
 
 }  // namespace
 
-bool IsSequenceNumber(absl::string_view text) {
+bool IsFullSequenceNumber(absl::string_view text) {
   return text.size() == 8 * kDigitGroups &&
          std::ranges::all_of(text, [](char c) { return c >= '0' && c <= '9'; });
 }

@@ -10,7 +10,7 @@
 namespace trireme {
 
 // Whether it consists of 56 decimal digits.
-bool IsSequenceNumber(absl::string_view text);
+bool IsFullSequenceNumber(absl::string_view text);
 
 // Advances a valid number by so many records. False if the result does not fit.
 bool AdvanceSequenceNumber(uint32_t records, std::string* number);
