@@ -4,6 +4,7 @@
 
 #include "gtest/gtest.h"
 #include "storage/base/record.h"
+#include "trireme/internal/producers.pb.h"
 
 namespace trireme {
 namespace {
@@ -74,6 +75,18 @@ TEST(EntryPayloadTest, StampsStandAtTheirRecords) {
   ASSERT_EQ(decoded->batches[1].stamped.size(), 1u);
   EXPECT_EQ(decoded->batches[1].stamped[0].first, 1u);
   EXPECT_EQ(EncodeRecordsPayload(5, decoded->batches), payload);
+}
+
+// A node at format level 4 would ignore `following_count`.
+TEST(EntryPayloadTest, OnlyAStampOfFormatLevel5CountsItsLastNumbers) {
+  for (const bool is_level_5 : {false, true}) {
+    ProducerStamp stamp{"p", 1, 1, {3, 4, 7, 8, 9}};
+    stamp.archives_idle = is_level_5;
+    v1::ProducerStamp message;
+    EncodeStamp(stamp, &message);
+    EXPECT_EQ(message.following_count(), is_level_5 ? 2U : 0U);
+    EXPECT_EQ(DecodeStamp(&message).numbers, stamp.numbers);
+  }
 }
 
 TEST(EntryPayloadTest, EveryCutOfAStampedPayloadIsDataLoss) {

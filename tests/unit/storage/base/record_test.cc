@@ -57,6 +57,26 @@ TEST(RecordTest, ABundleIsWrittenOnceForThoseOfItsRecordsThatAreKept) {
   EXPECT_TRUE(absl::IsDataLoss(without_bundle.status()));
 }
 
+TEST(RecordTest, SkippingABundleStopsAtTheNextOne) {
+  const std::string first = "first";
+  const std::string second = "second";
+  std::string batch;
+  RecordBatchWriter writer(&batch);
+  for (uint16_t position = 0; position < 3; ++position)
+    writer.Append({{}, first, true, BundleMember{position, 100}});
+  writer.Append({{}, second, true, BundleMember{0, 7}});
+
+  RecordBatchReader reader(batch);
+  EXPECT_EQ(reader.SkipRestOfBundle().count, 0U);
+  RecordView record;
+  ASSERT_TRUE(reader.Next(&record));
+  const RecordTotals skipped = reader.SkipRestOfBundle();
+  EXPECT_EQ(skipped.count, 2U);
+  EXPECT_EQ(skipped.content_bytes, 200U);
+  ASSERT_TRUE(reader.Next(&record));
+  EXPECT_EQ(record.data, second);
+}
+
 TEST(RecordTest, EveryCutIsNoticed) {
   std::string batch;
   AppendRecord({"key", "data"}, &batch);

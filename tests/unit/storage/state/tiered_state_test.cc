@@ -103,6 +103,30 @@ TEST_F(TieredStateTest, ReadsAndFindsTimesAcrossTheBoundary) {
   }
 }
 
+TEST_F(TieredStateTest, ACompressedBlockStaysCompressedAmongPlainOnes) {
+  std::string batch;
+  for (int i = 0; i < 100; ++i)
+    AppendRecord({"key", std::to_string(i) + std::string(1'000, 'x')}, &batch);
+  const std::vector<ShardBatch> pieces = {{log_, 100, batch}};
+  BatchCompressor compressor;
+  replica_.Apply(1, MakePayload(EncodeRecordsPayload(kStartMs + 5000, pieces,
+                                                     &compressor)));
+  replica_.Apply(1, RecordsPayload(kStartMs + 6000, {{log_, {"last"}}}));
+  const std::vector<std::string> local = replica_.ReadAll(1, log_);
+  ASSERT_EQ(local.size(), 105U);
+
+  ASSERT_EQ(Register(Upload(6)), absl::OkStatus());
+  EXPECT_EQ(replica_.ReadAll(1, log_), local);
+  std::vector<bool> is_compressed;
+  EXPECT_OK(replica_.state().shard_log().TryRead(
+      kGroup, log_, MakeCounter(5, 0), 1U << 20, 0,
+      [&](const StoredBlock& block) {
+        is_compressed.push_back(block.is_compressed);
+        return true;
+      }));
+  EXPECT_THAT(is_compressed, ElementsAre(false, true, false));
+}
+
 TEST_F(TieredStateTest, TheFirstRecordAtATimeTakesOneDownload) {
   for (int i = 0; i < 3; ++i) ASSERT_EQ(Register(Upload(1)), absl::OkStatus());
   const ShardLog& log = replica_.state().shard_log();

@@ -377,6 +377,70 @@ TEST_F(ColdSubscriptionTest, RecordsThatAreNotInMemoryComeFromTheLogInOrder) {
   EXPECT_EQ(got, expected);
 }
 
+class FanOutTest : public SubscriptionTest {
+ protected:
+  static BrokerOptions Options() {
+    BrokerOptions options = TestNode::Options();
+    options.fan_out_pause = BrokerOptions().fan_out_pause;
+    return options;
+  }
+  FanOutTest() : SubscriptionTest(64 << 20, Options()) {
+    Subscribe(ShardIteratorType::kLatest);
+    Written();
+  }
+
+  void AddSubscribers(int count) {
+    for (int i = 0; i < count; ++i) {
+      Sink& sink = other_sinks_.emplace_back();
+      others_.push_back(
+          node_.broker.subscriptions()
+              .Subscribe({{"s", ""},
+                          "0",
+                          {ShardIteratorType::kLatest, "", std::nullopt}},
+                         &sink, node_.Context())
+              .value());
+      node_.Settle();
+      sink.writing = false;
+      others_.back()->OnWritten(true);
+      node_.Settle();
+    }
+  }
+  // How long a record waits that follows an event at once.
+  absl::Duration PauseBetweenEvents() {
+    constexpr absl::Duration kStep = absl::Microseconds(250);
+    node_.Advance(absl::Seconds(1) -
+                  node_.clock.MonotonicNow() % absl::Seconds(1));
+    Put("first");
+    Written();
+    Put("second");
+    absl::Duration pause;
+    for (; !sink_.writing && pause < absl::Seconds(1); pause += kStep)
+      node_.Advance(kStep);
+    EXPECT_THAT(DataOf(sink_.events.back()), ElementsAre("second"));
+    Written();
+    return pause;
+  }
+
+  std::deque<Sink> other_sinks_;
+  std::vector<std::shared_ptr<Subscription>> others_;
+};
+
+TEST_F(FanOutTest, ThePauseBetweenEventsGrowsWithTheSubscribersOfAShard) {
+  AddSubscribers(3);
+  EXPECT_EQ(PauseBetweenEvents(), absl::ZeroDuration());
+  AddSubscribers(17);
+  EXPECT_EQ(PauseBetweenEvents(), absl::Milliseconds(5));
+  AddSubscribers(80);
+  EXPECT_EQ(PauseBetweenEvents(), absl::Milliseconds(10));
+}
+
+TEST_F(FanOutTest, SubscribersThatHaveLeftDelayNobody) {
+  AddSubscribers(20);
+  for (const auto& other : others_) other->Stop(absl::CancelledError());
+  node_.Settle();
+  EXPECT_EQ(PauseBetweenEvents(), absl::ZeroDuration());
+}
+
 BrokerOptions LimitedOptions() {
   BrokerOptions options = TestNode::Options();
   options.limits.profile = LimitsProfile::kKinesis;
