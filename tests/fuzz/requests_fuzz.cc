@@ -205,8 +205,11 @@ class Node {
   void PutRecord(Input& input) {
     v1::PutRecordRequest request;
     if (!TakeRequest(input, &request)) return;
+    auto converted = FromMessage(request);
+    CheckError(converted.status());
+    if (!converted.ok()) return;
     const auto put = Await(
-        node_.broker.puts().PutRecord(FromMessage(request), node_.Context()));
+        node_.broker.puts().PutRecord(*std::move(converted), node_.Context()));
     if (put.ok()) last_number_ = put->sequence_number.ToString();
   }
   // Of the request's own records.

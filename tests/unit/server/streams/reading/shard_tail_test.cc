@@ -225,7 +225,7 @@ TEST_F(SmallShardTailsTest, EncodingCountsAgainstTheBound) {
   const auto blocks = Find(MakeCounter(1, 0)).blocks;
   ASSERT_EQ(blocks.size(), 8u);
   for (const auto& block : blocks) {
-    ASSERT_OK(tails_.Encode(*block, ShardRow()));
+    ASSERT_OK(tails_.Encode(*block, ShardRow(), ReadForm::kRecords));
     EXPECT_LE(tails_.held_bytes(), 10'000u);
   }
   EXPECT_EQ(Find(MakeCounter(1, 0)).place, ShardTails::Place::kBefore);

@@ -25,7 +25,8 @@ class EncodedBatchesTest : public EncryptedStreamTest,
   void SetUp() override {
     EncryptedStreamTest::SetUp();
     node_.FinishUpgrade();
-    if (GetParam()) ASSERT_OK(SetEncryption(true));
+    if (!GetParam()) return;
+    ASSERT_OK(SetEncryption(true));
   }
 
   static std::string KeyOf(int number) { return absl::StrCat("key ", number); }
