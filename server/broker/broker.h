@@ -107,7 +107,6 @@ struct BrokerOptions {
   uint64_t read_bytes_max = 256u << 20;
   size_t subscriptions_max = 10'000;
   uint64_t event_bytes_total_max = 128U << 20;  // Of events on their way.
-  absl::Duration fan_out_pause = absl::Microseconds(250);  // See Subscription.
   // Of deliveries and searches, which wait for their share.
   uint64_t background_bytes_max = uint64_t{2} << 30;
 

@@ -278,13 +278,9 @@ absl::StatusOr<EncodedBatch> ShardTails::Encode(TailBlock& block,
 }
 
 bool ShardTails::Wait(ShardKey shard, Counter from,
-                      std::shared_ptr<TailWaiter> waiter, Audience* audience) {
+                      std::shared_ptr<TailWaiter> waiter) {
   absl::MutexLock lock(&mu_);
   Tail& tail = tails_[shard];
-  if (audience != nullptr) {
-    if (tail.audience == nullptr) tail.audience = std::make_shared<char>();
-    if (audience->token_ != tail.audience) audience->token_ = tail.audience;
-  }
   tail.asked_at = tail.tip;
   if (tail.known && tail.tip > from) return false;
   tail.waiters.push_back(std::move(waiter));

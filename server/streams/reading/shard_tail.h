@@ -13,7 +13,6 @@
 #ifndef TRIREME_SERVER_STREAMS_READING_SHARD_TAIL_H_
 #define TRIREME_SERVER_STREAMS_READING_SHARD_TAIL_H_
 
-#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <deque>
@@ -78,19 +77,6 @@ class TailWaiter {
   virtual void OnTail() = 0;
 };
 
-// Counts the subscriptions that follow the same tail on this node.
-class Audience {
- public:
-  int64_t others() const {
-    return std::max<int64_t>(0, token_.use_count() - 2);
-  }
-
- private:
-  friend class ShardTails;
-
-  std::shared_ptr<const void> token_;  // The tail and each of them have it.
-};
-
 class ShardTails : public AppliedObserver {
  public:
   // `wake_pool` and `keys`, as in EncodeRecords, must outlive this.
@@ -138,10 +124,8 @@ class ShardTails : public AppliedObserver {
 
   // Registers `waiter`; false, without registering, when the tail already has
   // something at or beyond `from`. After true, look at the shard's state once
-  // more: what was applied before the tail knew the shard wakes nobody. In
-  // either case, `audience` becomes one of this tail.
-  bool Wait(ShardKey shard, Counter from, std::shared_ptr<TailWaiter> waiter,
-            Audience* audience = nullptr);
+  // more: what was applied before the tail knew the shard wakes nobody.
+  bool Wait(ShardKey shard, Counter from, std::shared_ptr<TailWaiter> waiter);
   void StopWaiting(ShardKey shard, const TailWaiter* waiter);
 
   uint64_t held_bytes() const;
@@ -157,7 +141,6 @@ class ShardTails : public AppliedObserver {
     std::optional<Counter> asked_at;
     std::deque<std::shared_ptr<TailBlock>> blocks;
     std::vector<std::shared_ptr<TailWaiter>> waiters;
-    std::shared_ptr<const void> audience;
   };
   struct Aged {
     ShardKey shard;

@@ -23,9 +23,6 @@ constexpr absl::Duration kPromptWriteMax = absl::Seconds(1);
 // subscriber to another node.
 constexpr absl::Duration kLagMax = absl::Seconds(10);
 
-constexpr absl::Duration kFanOutPeriodMin = absl::Milliseconds(1);
-constexpr absl::Duration kFanOutPeriodMax = absl::Milliseconds(10);
-
 absl::Status StaleReplica() {
   return MakeError(
       ErrorReason::kNoLeader,
@@ -197,16 +194,7 @@ absl::Duration Subscription::Pause() const {
   if (rate_.has_value()) pause = pushed_.WaitFor(*rate_, 1, now);
   if (!sent_any_) return pause;
   const absl::Duration gather = std::min(sink_->gather(), kGatherMax);
-  return std::max({pause, last_sent_at_ + gather - now, FanOutTurn() - now});
-}
-
-// An event costs the node far more than a record in it. All subscribers of a
-// shard get the same turn, so that one wake-up serves them.
-absl::Duration Subscription::FanOutTurn() const {
-  const absl::Duration period =
-      std::min(context_.fan_out_pause * audience_.others(), kFanOutPeriodMax);
-  if (period < kFanOutPeriodMin || millis_behind_ > 0) return last_sent_at_;
-  return absl::Floor(last_sent_at_, period) + period;
+  return std::max(pause, last_sent_at_ + gather - now);
 }
 
 void Subscription::Advance() {
@@ -441,8 +429,7 @@ void Subscription::WaitForMore() {
   // The shard has moved, and its former log has no more news.
   if (waiting_) context_.tails->StopWaiting(awaited_, this);
   awaited_ = log;
-  waiting_ =
-      context_.tails->Wait(awaited_, next, shared_from_this(), &audience_);
+  waiting_ = context_.tails->Wait(awaited_, next, shared_from_this());
   // Look once more: something may have come before it was registered.
   const ShardState state = context_.reader->StateOf(*position_->stream, extent);
   if (state.next > next || state.end.has_value() || !state.exists)
@@ -494,7 +481,6 @@ void Subscription::End(absl::Status status) {
   }
   following_.reset();
   followed_.reset();
-  audience_ = {};
   held_ = {};
   reservation_ = {};
   position_.reset();

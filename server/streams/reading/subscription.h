@@ -76,8 +76,6 @@ struct SubscriptionContext {
   const RateLimits* rates = nullptr;
   TrafficMetrics* traffic = nullptr;  // Null: nobody counts.
   EventRoom* room = nullptr;
-  // The time between events for each further subscriber of their shard.
-  absl::Duration fan_out_pause = absl::ZeroDuration();
 };
 
 class Subscription : public TailWaiter,
@@ -130,8 +128,6 @@ class Subscription : public TailWaiter,
   void FollowShard();
   // How long until the next event may be sent.
   absl::Duration Pause() const;
-  // When the next event of a shard with many subscribers is due; monotonic.
-  absl::Duration FanOutTurn() const;
   void Deliver(absl::StatusOr<ShardRead> read);
   void Send(ShardRead read, std::vector<ChildShard> children);
   RunLimits EventLimits() const;
@@ -182,7 +178,6 @@ class Subscription : public TailWaiter,
   bool reads_unconfirmed_ = false;  // Replicas::IsUnconfirmed before the read.
   bool reading_ = false;   // From the shard log, on the pool.
   bool waiting_ = false;   // Registered with the tails.
-  Audience audience_;
   ShardKey awaited_;       // For this, then.
   // The last record of a closed shard may be applied here before the meta
   // group's replica knows its children, or where it has moved.

@@ -292,7 +292,6 @@ class TestNode {
     BrokerOptions options;
     options.cluster = "test";
     options.group_count = 3;
-    options.fan_out_pause = absl::ZeroDuration();  // This clock stands still.
     options.members = {{NodeId(1), "a"}, {NodeId(2), "b"}, {NodeId(3), "c"}};
     return options;
   }
