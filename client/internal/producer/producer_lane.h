@@ -190,7 +190,7 @@ class ProducerLane {
 
   absl::Mutex mu_;
   Strands strands_ ABSL_GUARDED_BY(mu_);
-  std::deque<Sent> sent_ ABSL_GUARDED_BY(mu_);     // In the order of sending.
+  std::deque<Sent> sent_ ABSL_GUARDED_BY(mu_);  // In the order of sending.
   // Nothing that is not sent expires before it.
   absl::Time expire_at_ ABSL_GUARDED_BY(mu_) = absl::InfiniteFuture();
   // What the lane's thread waits for (null: it does not), and how long at most.
