@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"math/big"
 	"net"
+	"os"
 	"strconv"
 	"testing"
 
@@ -17,6 +18,14 @@ import (
 
 	pb "trireme.dev/trireme/triremev1"
 )
+
+// TestMain keeps the user's own connection settings from the tests' clients.
+func TestMain(m *testing.M) {
+	for _, name := range []string{"TRIREME_CONTEXT", "TRIREME_TLS_CA", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"} {
+		os.Unsetenv(name)
+	}
+	m.Run()
+}
 
 // fakeNode has one stream, whose shards are named by their numbers.
 type fakeNode struct {

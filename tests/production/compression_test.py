@@ -11,6 +11,12 @@ class CompressionTest(BackupTestCase):
         self.root.text("stream create", name, "--shards", SHARDS, "--wait")
         return name
 
+    def put_uncompressed(self, stream, lines):
+        self.root.text(
+            "put", stream, "--no-compress", "--lines", "-", stdin="\n".join(lines)
+        )
+        return lines
+
     def restart(self, node, **settings):
         node.stop()
         self.cluster.settings = settings
@@ -91,13 +97,14 @@ class CompressionTest(BackupTestCase):
         stream = self.new_plain_stream("clicks")
         for node in self.cluster.nodes:
             self.restart(node, compression="none")
-        plain = self.put(stream, large_events(3, 1_000))
-        self.assertEqual(self.on_disk(plain), set(plain))
+        plain = self.put_uncompressed(stream, large_events(3, 1_000))
+        by_producer = self.put(stream, large_events(3, 3_000))
+        self.assertEqual(self.on_disk(plain + by_producer), set(plain))
         for node in self.cluster.nodes:
             self.restart(node)
-        compressed = self.put(stream, large_events(3, 2_000))
-        self.assertEqual(self.on_disk(compressed), set())
-        self.assertCountEqual(self.stored(stream), plain + compressed)
+        by_leader = self.put_uncompressed(stream, large_events(3, 2_000))
+        self.assertEqual(self.on_disk(by_leader), set())
+        self.assertCountEqual(self.stored(stream), plain + by_producer + by_leader)
 
 
 if __name__ == "__main__":

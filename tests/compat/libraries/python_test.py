@@ -227,7 +227,8 @@ class PythonTest(DriverTest):
             self.assertEqual(take(consumer, 2), [b"1", b"2"])
             # Each new loop begins with what the last one has left unprocessed.
             self.assertEqual(next(iter(consumer)).data, b"2")
-            self.assertEqual([one.data for one in next(consumer.batches(9))], [b"2"])
+            batch = next(consumer.batches(3))
+            self.assertEqual([one.data for one in batch], [b"2", b"3", b"4"])
         with self.client.consumer(self.stream, "g", worker_id="w") as consumer:
             self.assertEqual(take(consumer, 1), [b"2"])
             self.assertTrue(consumer.holds_lease())

@@ -24,10 +24,11 @@ class EncodedBatchesTest : public EncryptedStreamTest,
 
   void SetUp() override {
     EncryptedStreamTest::SetUp();
-    node_.FinishUpgrade();
+    SetFormatLevel();
     if (!GetParam()) return;
     ASSERT_OK(SetEncryption(true));
   }
+  virtual void SetFormatLevel() { node_.FinishUpgrade(); }
 
   static std::string KeyOf(int number) { return absl::StrCat("key ", number); }
   static std::string DataOf(int number) {
@@ -250,8 +251,7 @@ TEST_P(EncodedBatchesTest, EachRecordOfAFrameIsChecked) {
 
 // The same cluster before all nodes have been upgraded.
 class EncodedBatchesUpgradeTest : public EncodedBatchesTest {
-  void SetUp() override {
-    EncryptedStreamTest::SetUp();
+  void SetFormatLevel() override {
     node_.replicas.known.back().report.format_level = kFormatLevelFloor;
   }
 };
