@@ -89,7 +89,7 @@ func (p *decoderPool) decode(frame, into []byte) (_ []byte, err error) {
 
 // expandBlock returns the block's encoded records.
 func expandBlock(block *pb.RecordBlock) ([]byte, error) {
-	if block.Compression == pb.Compression_COMPRESSION_NONE {
+	if block.Compression == pb.Compression_COMPRESSION_UNSPECIFIED {
 		return block.EncodedRecords, nil
 	}
 	if block.Compression != pb.Compression_COMPRESSION_ZSTD {

@@ -25,7 +25,8 @@ size_t AppendUntilControl(absl::string_view text, std::string* out) {
   size_t i = 0;
   for (; i < end && static_cast<unsigned char>(text[i]) >= ' '; ++i) {
     buffer[size] = '\\';
-    size += static_cast<size_t>((text[i] == '"') | (text[i] == '\\'));
+    size += static_cast<size_t>(text[i] == '"') +
+            static_cast<size_t>(text[i] == '\\');
     buffer[size++] = text[i];
   }
   out->append(buffer.data(), size);

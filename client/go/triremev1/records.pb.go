@@ -32,7 +32,7 @@ type Compression int32
 
 const (
 	// They are not compressed.
-	Compression_COMPRESSION_NONE Compression = 0
+	Compression_COMPRESSION_UNSPECIFIED Compression = 0
 	// They are one zstd frame, whose header has their size. It needs no
 	// dictionary, and its window is at most 32 MiB.
 	Compression_COMPRESSION_ZSTD Compression = 1
@@ -41,12 +41,12 @@ const (
 // Enum value maps for Compression.
 var (
 	Compression_name = map[int32]string{
-		0: "COMPRESSION_NONE",
+		0: "COMPRESSION_UNSPECIFIED",
 		1: "COMPRESSION_ZSTD",
 	}
 	Compression_value = map[string]int32{
-		"COMPRESSION_NONE": 0,
-		"COMPRESSION_ZSTD": 1,
+		"COMPRESSION_UNSPECIFIED": 0,
+		"COMPRESSION_ZSTD":        1,
 	}
 )
 
@@ -359,7 +359,7 @@ func (x *RecordBlock) GetCompression() Compression {
 	if x != nil {
 		return x.Compression
 	}
-	return Compression_COMPRESSION_NONE
+	return Compression_COMPRESSION_UNSPECIFIED
 }
 
 func (x *RecordBlock) GetEncodedRecords() []byte {
@@ -1080,7 +1080,7 @@ func (x *RecordBatch) GetCompression() Compression {
 	if x != nil {
 		return x.Compression
 	}
-	return Compression_COMPRESSION_NONE
+	return Compression_COMPRESSION_UNSPECIFIED
 }
 
 // One record of a PutRecords request.
@@ -2416,9 +2416,9 @@ const file_trireme_v1_records_proto_rawDesc = "" +
 	"\x14millis_behind_latest\x18\x03 \x01(\x03R\x12millisBehindLatest\x129\n" +
 	"\fchild_shards\x18\x04 \x03(\v2\x16.trireme.v1.ChildShardR\vchildShards\x126\n" +
 	"\x17skipped_expired_records\x18\x05 \x01(\bR\x15skippedExpiredRecords\x12/\n" +
-	"\x06blocks\x18\b \x03(\v2\x17.trireme.v1.RecordBlockR\x06blocks*9\n" +
-	"\vCompression\x12\x14\n" +
-	"\x10COMPRESSION_NONE\x10\x00\x12\x14\n" +
+	"\x06blocks\x18\b \x03(\v2\x17.trireme.v1.RecordBlockR\x06blocks*@\n" +
+	"\vCompression\x12\x1b\n" +
+	"\x17COMPRESSION_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10COMPRESSION_ZSTD\x10\x01*\x9b\x01\n" +
 	"\x11ShardIteratorType\x12#\n" +
 	"\x1fSHARD_ITERATOR_TYPE_UNSPECIFIED\x10\x00\x12\x16\n" +

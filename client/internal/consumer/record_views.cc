@@ -31,7 +31,7 @@ absl::StatusOr<size_t> SpaceForBlock(const v1::RecordBlock& block) {
   std::string last = block.first_sequence_number();
   if (!AdvanceSequenceNumber(block.record_count() - 1, &last))
     return BadBlock(block, "its sequence numbers exceed 56 digits");
-  if (block.compression() == v1::COMPRESSION_NONE) return 0;
+  if (block.compression() == v1::COMPRESSION_UNSPECIFIED) return 0;
   if (block.compression() != v1::COMPRESSION_ZSTD)
     return BadBlock(block, "its compression is unknown");
   const std::optional<uint32_t> bytes = ExpandedBytes(block.encoded_records());

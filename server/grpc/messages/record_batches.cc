@@ -108,7 +108,7 @@ absl::StatusOr<EncodedPutBatch> EncodedBatchIn(const v1::RecordBatch& batch,
     }
     encoded.record_bytes = *expanded;
     encoded.frame = std::exchange(encoded.records, {});
-  } else if (batch.compression() != v1::COMPRESSION_NONE) {
+  } else if (batch.compression() != v1::COMPRESSION_UNSPECIFIED) {
     return Malformed(batch, absl::StrCat("its compression ",
                                          static_cast<int>(batch.compression()),
                                          " is unknown"));

@@ -24,7 +24,7 @@ namespace {
 constexpr absl::string_view kKeyPrefix = "key-";
 
 [[noreturn]] void Fail(absl::string_view message) {
-  std::cerr << "peer_load: " << message << std::endl;
+  std::cerr << "peer_load: " << message << '\n';
   std::_Exit(EXIT_FAILURE);
 }
 
@@ -56,12 +56,12 @@ struct Job {
 };
 
 void AwaitStart() {
-  std::cout << "ready" << std::endl;
+  std::cout << "ready\n" << std::flush;
   std::string line;
   if (!std::getline(std::cin, line)) Fail("the input has ended");
 }
 
-void Finish() { std::cout << "{}" << std::endl; }
+void Finish() { std::cout << "{}\n" << std::flush; }
 
 void Put(client::Client& client, const Job& job) {
   std::vector<std::string> keys(job.keys);
@@ -120,7 +120,8 @@ void Read(client::Client& client, const Job& job) {
       for (const client::RecordView& record : records)
         checker.Check(record.partition_key(), record.data());
       const size_t count = records.size();
-      if (count > 0 && (seen += count) == job.count) done.Notify();
+      if (count > 0 && seen.fetch_add(count) + count == job.count)
+        done.Notify();
     };
     options.on_end = [](const absl::Status& status) {
       if (!absl::IsCancelled(status)) Require(status);

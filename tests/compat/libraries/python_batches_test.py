@@ -235,7 +235,7 @@ class ProducerTest(NodeTestCase):
         records = numbered(1_000)
         self.assert_stored(records, self.put(records))
         compressions = {batch.compression for batch in self.node.batches()}
-        self.assertEqual(compressions, {pb.COMPRESSION_NONE})
+        self.assertEqual(compressions, {pb.COMPRESSION_UNSPECIFIED})
         for level in (-1, 20, True, None):
             with self.assertRaisesRegex(ValueError, "compression_level"):
                 self.start(compression_level=level)

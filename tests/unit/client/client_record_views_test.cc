@@ -61,7 +61,8 @@ TEST_F(RecordViewsTest, BlocksGiveTheirRecordsInOrder) {
   ASSERT_TRUE(AddHeader({"a", ""}, &headers).ok());
   *response_.add_blocks() =
       BlockOf({{"k", x_}, {"l", "", headers}, {"", "z"}}, v1::COMPRESSION_ZSTD);
-  *response_.add_blocks() = BlockOf({{"m", "plain"}}, v1::COMPRESSION_NONE);
+  *response_.add_blocks() =
+      BlockOf({{"m", "plain"}}, v1::COMPRESSION_UNSPECIFIED);
   *response_.add_blocks() = BlockOf({{"n", y_}}, v1::COMPRESSION_ZSTD);
   ASSERT_TRUE(views_.Assign(response_).ok());
   std::vector<std::string> got;

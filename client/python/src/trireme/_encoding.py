@@ -144,7 +144,7 @@ class Decompressor:
 
     def expand(self, block: pb.RecordBlock, bytes_max: int) -> bytes:
         stored = block.encoded_records
-        if block.compression == pb.COMPRESSION_NONE:
+        if block.compression == pb.COMPRESSION_UNSPECIFIED:
             return stored
         if block.compression != pb.COMPRESSION_ZSTD:
             raise DecompressionError(f"compression {block.compression} is unknown")

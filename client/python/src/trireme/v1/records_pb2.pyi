@@ -8,7 +8,7 @@ from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Map
 AFTER_SEQUENCE_NUMBER: ShardIteratorType
 AT_SEQUENCE_NUMBER: ShardIteratorType
 AT_TIMESTAMP: ShardIteratorType
-COMPRESSION_NONE: Compression
+COMPRESSION_UNSPECIFIED: Compression
 COMPRESSION_ZSTD: Compression
 DESCRIPTOR: _descriptor.FileDescriptor
 LATEST: ShardIteratorType
