@@ -124,6 +124,22 @@ class HeadersTest(BackupTestCase):
         unchanged = [(data, []) for data, _ in RECORDS]
         self.assertEqual(contents(records, str.title), unchanged)
 
+    def test_an_http_put_has_the_limit_of_any_record(self):
+        self.root.text("stream create", "many", "--shards", 1, "--wait")
+
+        def put(count):
+            headers = {f"X-Record-Header-{number}": "v" for number in range(count)}
+            address = self.cluster.nodes[0].kinesis_address
+            path = "/streams/many/records"
+            return self.root.https(address, "POST", path, b"data", headers)
+
+        status, body = put(101)
+        self.assertEqual(status, 400)
+        self.assertRegex(str(body), "101.*100")
+        self.assertEqual(put(100)[0], 200)
+        (record,) = self.root.lines("get", "many")
+        self.assertEqual(len(record["Headers"]), 100)
+
     def test_every_reader_gets_them_from_plain_and_encrypted_streams(self):
         streams = "plain", "encrypted"
         for stream in streams:

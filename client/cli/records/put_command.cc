@@ -504,10 +504,14 @@ void AddPutDeliveryOptions(CLI::App& put, const PutInputOptions& input,
                "the format of the Kinesis Producer Library")
       ->excludes(input.data, input.data_file)
       ->excludes("--no-key");
-  put.add_flag("--compress,!--no-compress", options.compress,
+  put.add_flag("--compress", options.compress,
                "Send batches compressed with zstd, which is the default. "
                "Readers get the records unchanged")
       ->excludes(input.data, input.data_file);
+  put.add_flag_callback(
+         "--no-compress", [&options] { options.compress = false; },
+         "Send batches uncompressed, which saves this machine's CPU time")
+      ->excludes("--compress");
   put.add_option("--delivery", options.delivery,
                  "Delivery guarantee. If a response is lost, exactly-once and "
                  "at-least-once retry the record, and at-most-once does not "

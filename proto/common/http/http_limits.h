@@ -18,8 +18,8 @@ struct HttpLimits {
   // the lowest free number, so that many files and connections are open.
   int descriptors_max = INT_MAX;
   uint64_t header_bytes_max = 64u << 10;  // Of a request: names and values.
-  uint64_t headers_max = 100;
-  bool requires_host = true;                   // In HTTP/1.1.
+  uint64_t headers_max = 200;  // 100 of them may be those of a record.
+  bool requires_host = true;   // In HTTP/1.1.
   uint64_t body_bytes_max = kBodyBytesMax;     // Of a request.
   uint64_t body_bytes_total_max = 512u << 20;  // Of all requests in memory.
   // On one HTTP/2 connection.

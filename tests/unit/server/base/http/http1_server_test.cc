@@ -153,7 +153,7 @@ TEST_F(Http1ServerTest, RefusesHeadsAndBodiesThatAreTooLarge) {
   EXPECT_THAT(Ask(absl::StrCat(get, "A: ", std::string(70'000, 'a'))),
               StartsWith("HTTP/1.1 431 "));
   std::string many = get;
-  for (int i = 0; i < 100; ++i) absl::StrAppend(&many, "A: b\r\n");
+  for (int i = 0; i < 200; ++i) absl::StrAppend(&many, "A: b\r\n");
   EXPECT_THAT(Ask(many + "\r\n"), StartsWith("HTTP/1.1 431 "));
   const std::string post = "POST / HTTP/1.1\r\nHost: h\r\n";
   // Before it is sent, also to those who wait for the word to send it.
