@@ -29,9 +29,8 @@ func TestSettingsHaveThePrecedenceOfTheCommand(t *testing.T) {
 		"AWS_ACCESS_KEY_ID=OWN":            "only one of",
 	} {
 		t.Run(variables, func(t *testing.T) {
-			const empty = "TRIREME_ENDPOINT= TRIREME_CONTEXT= TRIREME_TLS_CA= AWS_ACCESS_KEY_ID= AWS_SECRET_ACCESS_KEY= "
 			t.Setenv("TRIREME_CONTEXTS", path)
-			for variable := range strings.FieldsSeq(empty + variables) {
+			for variable := range strings.FieldsSeq(variables) {
 				name, value, _ := strings.Cut(variable, "=")
 				t.Setenv(name, value)
 			}

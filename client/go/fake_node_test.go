@@ -21,7 +21,7 @@ import (
 
 // TestMain keeps the user's own connection settings from the tests' clients.
 func TestMain(m *testing.M) {
-	for _, name := range []string{"TRIREME_CONTEXT", "TRIREME_TLS_CA", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"} {
+	for _, name := range []string{"TRIREME_ENDPOINT", "TRIREME_CONTEXT", "TRIREME_TLS_CA", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"} {
 		os.Unsetenv(name)
 	}
 	m.Run()

@@ -12,10 +12,7 @@ class CompressionTest(BackupTestCase):
         return name
 
     def put_uncompressed(self, stream, lines):
-        self.root.text(
-            "put", stream, "--no-compress", "--lines", "-", stdin="\n".join(lines)
-        )
-        return lines
+        return self.put(stream, lines, flags=["--no-compress"])
 
     def restart(self, node, **settings):
         node.stop()

@@ -136,9 +136,9 @@ class ProductionTest(unittest.TestCase):
         )
         return name
 
-    def put(self, stream, lines, client=None):
+    def put(self, stream, lines, client=None, flags=()):
         (client or self.root).text(
-            "put", stream, "--lines", "-", stdin="\n".join(lines)
+            "put", stream, *flags, "--lines", "-", stdin="\n".join(lines)
         )
         return lines
 
