@@ -160,25 +160,21 @@ void EncodeProposal(const ForwardedProposal& proposal,
 
 // What is proposed here ends in the log of every replica, and none could apply
 // a batch that is not what it says: it is looked at before.
-absl::Status CheckForwardedRecords(const PutBatch& put) {
-  RecordBatchReader reader(put.batch);
+absl::Status CheckForwardedRecords(const PutBatch& put,
+                                   absl::string_view batch) {
+  RecordBatchReader reader(batch);
   uint64_t records = 0;
-  for (RecordView record; reader.Next(&record);)
+  for (RecordView record; reader.Next(&record);) {
+    if (record.is_sealed && put.is_compressed())
+      return absl::InvalidArgumentError("a forwarded frame is encrypted");
     records += 1 + reader.SkipRestOfBundle().count;
+  }
   if (!reader.status().ok() || records == 0 || records != put.record_count) {
     return absl::InvalidArgumentError(
         absl::StrCat("a forwarded batch of ", put.batch.size(), " bytes holds ",
                      records, " records; it should hold ", put.record_count));
   }
   return absl::OkStatus();
-}
-
-// The sender has expanded and checked its records.
-absl::Status CheckForwardedFrame(const PutBatch& put, uint32_t crc) {
-  if (Crc32c(put.batch) == crc && put.record_count > 0 &&
-      put.record_count <= put.expanded_bytes / kRecordHeaderBytes)
-    return absl::OkStatus();
-  return absl::InvalidArgumentError("a forwarded frame is corrupt");
 }
 
 absl::Status CheckForwardedStamp(const PutBatch& put) {
@@ -203,10 +199,14 @@ absl::StatusOr<PutBatch> DecodePut(v1::PutBatch& wire) {
         DecodeStamp(wire.mutable_stamp()));
   }
   if (wire.has_frame_crc()) {
-    put.expanded_bytes = ExpandedBytes(put.batch).value_or(0);
-    RETURN_IF_ERROR(CheckForwardedFrame(put, wire.frame_crc()));
+    std::string expanded;
+    if (Crc32c(put.batch) != wire.frame_crc() ||
+        !ExpandBatch(put.batch, &expanded).ok())
+      return absl::InvalidArgumentError("a forwarded frame is corrupt");
+    put.expanded_bytes = static_cast<uint32_t>(expanded.size());
+    RETURN_IF_ERROR(CheckForwardedRecords(put, expanded));
   } else {
-    RETURN_IF_ERROR(CheckForwardedRecords(put));
+    RETURN_IF_ERROR(CheckForwardedRecords(put, put.batch));
     put.unbundled_bytes = UnbundledBytes(put.batch);
   }
   RETURN_IF_ERROR(CheckForwardedStamp(put));
@@ -248,17 +248,16 @@ absl::StatusOr<ForwardedProposal> DecodeProposal(v1::ForwardedProposal& wire) {
   body->puts.reserve(static_cast<size_t>(wire.puts_size()));
   for (v1::PutBatch& put : *wire.mutable_puts()) {
     records += put.record_count();
-    if (records > kEntryPositionsMax) continue;  // It is rejected below.
+    if (records > kEntryPositionsMax) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("a forwarded proposal has ", records,
+                       " records; an entry holds ", kEntryPositionsMax));
+    }
     ASSIGN_OR_RETURN(body->puts.emplace_back(), DecodePut(put));
   }
   if (body->needs_own_entry() && HasShardTwice(body->puts)) {
     return absl::InvalidArgumentError(
         "a forwarded proposal with a frame names a shard twice");
-  }
-  if (records > kEntryPositionsMax) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("a forwarded proposal has ", records,
-                     " records; an entry holds ", kEntryPositionsMax));
   }
   for (v1::RateCharge& charge : *wire.mutable_charges()) {
     ASSIGN_OR_RETURN(body->charges.emplace_back(), DecodeCharge(charge));

@@ -34,12 +34,6 @@ uint64_t DecompressedBytesMax(uint64_t compressed_bytes) {
                   compressed_bytes * kCompressionRatioMax);
 }
 
-std::string WithProducerMark(absl::string_view frame) {
-  const size_t header = FrameHeaderBytes(frame);
-  return absl::StrCat(frame.substr(0, header), kProducerMark,
-                      frame.substr(header));
-}
-
 bool MayBeCompressed(absl::string_view data) {
   return absl::StartsWith(data, kZstdMagic);
 }

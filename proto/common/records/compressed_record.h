@@ -19,7 +19,6 @@ uint64_t DecompressedBytesMax(uint64_t compressed_bytes);
 // An empty raw block that is not the last. A frame may begin with one, but no
 // zstd library writes it (docs/reference/contract.md#aggregated-records).
 inline constexpr absl::string_view kProducerMark("\0\0\0", 3);
-std::string WithProducerMark(absl::string_view frame);
 
 // Begins as a zstd frame does.
 bool MayBeCompressed(absl::string_view data);

@@ -60,6 +60,10 @@ class CrowdedTest(ProductionTest):
 
     def test_all_work_together_stays_within_the_limit(self):
         self.new_stream("probe")
+        # Leaders leave a node whose disk stalls, and a new leader repeats the
+        # batches in flight. With the others drained, one node does all the work.
+        for node in self.cluster.nodes[1:]:
+            self.root.text("cluster drain", node.number)
         # Longer than a node tolerates a stalled batch. No record may be repeated.
         self.crowd.s3.completion_seconds = 5
         self.crowd.s3.throttles_every_part_once = True

@@ -281,7 +281,7 @@ TEST(WireTest, AForwardedFrameIsCheckedAndStaysCompressed) {
   *copy.mutable_proposals(0)->add_puts() = put;
   EXPECT_EQ(Refusal(copy).message(),
             "a forwarded proposal with a frame names a shard twice");
-  put.set_record_count(1000);
+  put.set_record_count(99);
   EXPECT_TRUE(absl::IsInvalidArgument(Refusal(wire)));
   put.set_record_count(100);
   put.mutable_batch()->pop_back();
