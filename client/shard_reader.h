@@ -4,6 +4,7 @@
 #ifndef TRIREME_CLIENT_SHARD_READER_H_
 #define TRIREME_CLIENT_SHARD_READER_H_
 
+#include <future>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -33,7 +34,10 @@ class ShardReader {
   // The same without copies. It overwrites `page` and reuses its memory, so the
   // views are valid until the next read into that page. After an error, the
   // page has no records. A lower `limit` takes the node more CPU time.
-  absl::Status Read(ViewPage* page, int limit = 10'000);
+  // With `reads_ahead`, another thread requests the next page while this one is
+  // decompressed. The next read uses that response if it has the same `limit`.
+  absl::Status Read(ViewPage* page, int limit = 10'000,
+                    bool reads_ahead = false);
 
   // The shard is closed and read to its end.
   bool at_end() const { return at_end_; }
@@ -41,7 +45,16 @@ class ShardReader {
   bool caught_up() const { return caught_up_; }
 
  private:
+  struct EarlyPage {
+    std::string iterator;
+    int limit = 0;
+    std::future<absl::StatusOr<v1::GetRecordsResponse>> response;
+  };
+
+  v1::GetRecordsRequest RequestFor(const std::string& iterator,
+                                   int limit) const;
   absl::Status Fetch(int limit, v1::GetRecordsResponse* response);
+  void FetchEarly(const std::string& iterator, int limit);
 
   // Set at construction.
   Client& client_;
@@ -50,6 +63,7 @@ class ShardReader {
 
   v1::StartingPosition position_;
   std::string iterator_;
+  EarlyPage early_;  // Its destructor waits for the request.
   bool accepts_blocks_ = true;
   bool at_end_ = false;
   bool caught_up_ = false;

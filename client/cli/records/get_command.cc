@@ -75,8 +75,9 @@ class Printout {
     void Fetch(client::ViewPage* page, uint64_t records_max) {
       const int limit =
           static_cast<int>(std::min(records_max, kPageRecordsMax));
-      fetched = std::async(std::launch::async, [this, page, limit] {
-        return reader.Read(page, limit);
+      const bool needs_more = records_max >= 2 * kPageRecordsMax;
+      fetched = std::async(std::launch::async, [this, page, limit, needs_more] {
+        return reader.Read(page, limit, /*reads_ahead=*/needs_more);
       });
     }
 

@@ -15,7 +15,7 @@ absl::StatusOr<v1::GetRecordsResponse> ShardReader::Next(int limit) {
   return std::move(page.response);
 }
 
-absl::Status ShardReader::Read(ViewPage* page, int limit) {
+absl::Status ShardReader::Read(ViewPage* page, int limit, bool reads_ahead) {
   const v1::GetRecordsResponse& response = page->response;
   absl::Status status = Fetch(limit, &page->response);
   if (Reason(status) == "ExpiredIteratorException") {
@@ -26,6 +26,8 @@ absl::Status ShardReader::Read(ViewPage* page, int limit) {
     *page = {};
     return status;
   }
+  if (reads_ahead && !response.next_shard_iterator().empty())
+    FetchEarly(response.next_shard_iterator(), limit);
   status = page->records.Assign(response);
   // The node's version of zstd may take a frame that ours does not.
   if (!status.ok() && std::exchange(accepts_blocks_, false))
@@ -42,6 +44,15 @@ absl::Status ShardReader::Read(ViewPage* page, int limit) {
   return absl::OkStatus();
 }
 
+v1::GetRecordsRequest ShardReader::RequestFor(const std::string& iterator,
+                                              int limit) const {
+  v1::GetRecordsRequest request;
+  request.set_shard_iterator(iterator);
+  request.set_limit(limit);
+  request.set_accepts_blocks(accepts_blocks_);
+  return request;
+}
+
 absl::Status ShardReader::Fetch(int limit, v1::GetRecordsResponse* response) {
   // The cluster would take 0 for its default.
   if (limit == 0) {
@@ -53,11 +64,18 @@ absl::Status ShardReader::Fetch(int limit, v1::GetRecordsResponse* response) {
     CLIENT_ASSIGN_OR_RETURN(iterator_, client_.GetShardIterator(
                                            stream_name_, shard_id_, position_));
   }
-  v1::GetRecordsRequest request;
-  request.set_shard_iterator(iterator_);
-  request.set_limit(limit);
-  request.set_accepts_blocks(accepts_blocks_);
-  return client_.GetRecords(std::move(request), response);
+  EarlyPage early = std::exchange(early_, {});
+  if (early.iterator != iterator_ || early.limit != limit)
+    return client_.GetRecords(RequestFor(iterator_, limit), response);
+  CLIENT_ASSIGN_OR_RETURN(*response, early.response.get());
+  return absl::OkStatus();
+}
+
+void ShardReader::FetchEarly(const std::string& iterator, int limit) {
+  auto fetch = [&client = client_, request = RequestFor(iterator, limit)] {
+    return client.GetRecords(request);
+  };
+  early_ = {iterator, limit, std::async(std::launch::async, std::move(fetch))};
 }
 
 }  // namespace trireme::client

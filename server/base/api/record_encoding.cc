@@ -41,6 +41,8 @@ constexpr char kNanosTag = 2 << 3;
 constexpr size_t kOverheadBytes = 112;
 // What a record of today takes of these, give or take a few bytes.
 constexpr uint64_t kFramingBytes = 80;
+// From this size on, another round trip for blocks is faster than more records.
+constexpr size_t kBytesBeforeBlocks = 256 << 10;
 
 size_t VarintBytes(uint64_t value) {
   size_t bytes = 1;
@@ -361,6 +363,8 @@ std::optional<ReadForm> FormOfNext(const RecordRun& run,
   if (!limits.accepts_blocks) return ReadForm::kRecords;
   const bool is_first = run.record_count == 0;
   const ReadForm form = is_first ? ReadForm::kBlocks : run.form;
+  if (form == ReadForm::kRecords && run.bytes >= kBytesBeforeBlocks)
+    return std::nullopt;
   const uint32_t count = block.stored.record_count;
   const size_t bytes = block.batch_bytes +
                        kOverheadBytes * (form == ReadForm::kBlocks ? 1 : count);

@@ -313,6 +313,7 @@ LOADS: dict[str, Load] = {
     "cli-1k": Lines(KIB, 250_000),
     "command": SmallCommands(),
     "fanout": Tail(readers=20, rate=2_000),
+    "fanout-1": Tail(readers=1, rate=2_000, brokers=(Trireme,), is_default=False),
     "fanout-bursts": Tail(readers=20, rate=2_000, burst=40, is_default=False),
     "push": Tail(readers=1, rate=1_000, brokers=ALL),
     "in-flight-64": FewInFlight(brokers=ALL),

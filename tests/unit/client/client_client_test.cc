@@ -217,6 +217,31 @@ TEST_F(ClientTest, AReaderReadsACorruptBlockAgainAsRecords) {
   EXPECT_EQ(page.records[0].data(), "x");
 }
 
+TEST_F(ClientTest, AReaderThatReadsAheadNeitherSkipsNorRepeats) {
+  MakeStream("s");
+  for (int i = 0; i < 10; ++i) {
+    ASSERT_TRUE(client_->PutRecord(Record(absl::StrCat(i))).ok());
+  }
+  ShardReader reader(*client_, "s", "shardId-000000000000", FromTrimHorizon());
+  ViewPage page;
+  const auto read = [&](int limit) {
+    EXPECT_TRUE(reader.Read(&page, limit, /*reads_ahead=*/true).ok());
+    std::string data;
+    for (const RecordView& record : page.records)
+      absl::StrAppend(&data, record.data());
+    return data;
+  };
+  EXPECT_EQ(read(2), "01");
+  EXPECT_EQ(read(2), "23");
+  EXPECT_EQ(read(1), "4");
+  fake_.ExpireIterators();
+  EXPECT_EQ(read(1), "5");
+  EXPECT_EQ(read(1), "6");
+  EXPECT_EQ(read(5), "789");
+  EXPECT_EQ(read(5), "");
+  EXPECT_TRUE(reader.caught_up());
+}
+
 TEST_F(ClientTest, AReaderEndsWithAClosedShard) {
   MakeStream("s");
   ASSERT_TRUE(client_->PutRecord(Record("x")).ok());

@@ -161,6 +161,15 @@ TEST_P(EncodedBatchesTest, ABlockThatMustBeCutComesAsRecords) {
   EXPECT_EQ(TextsOf(Read(0, limits)), Expected(1, 100));
 }
 
+TEST_P(EncodedBatchesTest, AReadFromWithinABlockSoonReturnsToBlocks) {
+  for (int first = 1; first < 3000; first += 1000)
+    ASSERT_OK(Put(Numbered(first, 1000)));
+  const RecordRun rest = Read(Read(0, {1, 1 << 20, true}).next);
+  EXPECT_EQ(TextsOf(rest), Expected(2, 999));
+  EXPECT_EQ(Read(rest.next).form, ReadForm::kBlocks);
+  EXPECT_EQ(TextsOf(Read(rest.next)), Expected(1001, 2000));
+}
+
 TEST_P(EncodedBatchesTest, DuplicatesInAFrameReachNoReader) {
   ASSERT_OK(Put(Numbered(51, 50)));
   ASSERT_OK(Put(Numbered(1, 100)));   // It ends with duplicates.
