@@ -326,5 +326,21 @@ TEST_F(ChannelDeliveryTest, MembersKeepTheirHeadersThroughARedelivery) {
   EXPECT_EQ(absl::c_count(Delivered(), '#'), kMembers);
 }
 
+TEST_F(ChannelDeliveryTest, AnAggregateThatMultipliesItsHeadersIsRejected) {
+  Start();
+  client::Aggregate aggregate;
+  for (int i = 0; i < 2'100; ++i)
+    aggregate.Add({.partition_key = "k", .data = "1"});
+  const std::string data = aggregate.Encode();
+  const std::string headers =
+      EncodedHeaderList({{"name", std::string(32'000, 'v')}});
+  PutEntry entry{data, "k", ""};
+  entry.headers = headers;
+  ASSERT_OK(node_.PutAll("s", {entry}));
+  StepAfter(absl::Seconds(5));
+  EXPECT_EQ(Progress().delivered, 0U);
+  EXPECT_EQ(Progress().rejected, 1U);
+}
+
 }  // namespace
 }  // namespace trireme
