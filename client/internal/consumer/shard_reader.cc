@@ -26,7 +26,8 @@ absl::Status ShardReader::Read(ViewPage* page, int limit, bool reads_ahead) {
     *page = {};
     return status;
   }
-  if (reads_ahead && !response.next_shard_iterator().empty())
+  const bool is_empty = response.blocks().empty() && response.records().empty();
+  if (reads_ahead && !is_empty && !response.next_shard_iterator().empty())
     FetchEarly(response.next_shard_iterator(), limit);
   status = page->records.Assign(response);
   // The node's version of zstd may take a frame that ours does not.
