@@ -20,6 +20,21 @@ ZSTD_DCtx* ThreadDecompressor() {
   return context.get();
 }
 
+// A hash table that fits the L1 cache saves a tenth of the fastest level's
+// time, for 1 to 6% more bytes. Smaller inputs are faster with zstd's own
+// choice.
+void ChooseMatchFinder(ZSTD_CCtx* context, int level, size_t bytes) {
+  constexpr size_t kLargeBytesMin = 32 << 10;
+  constexpr int kHashLog = 12;
+  constexpr int kMatchBytesMin = 7;
+  constexpr int kOfTheLevel = 0;
+  const bool is_fast = level == kZstdLevel && bytes >= kLargeBytesMin;
+  ZSTD_CCtx_setParameter(context, ZSTD_c_hashLog,
+                         is_fast ? kHashLog : kOfTheLevel);
+  ZSTD_CCtx_setParameter(context, ZSTD_c_minMatch,
+                         is_fast ? kMatchBytesMin : kOfTheLevel);
+}
+
 absl::Status CannotExpand(absl::string_view why) {
   return absl::DataLossError(
       absl::StrCat("cannot decompress a batch of records: ", why));
@@ -41,6 +56,7 @@ absl::string_view Compressor::Compress(absl::string_view bytes,
     ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_checksumFlag,
                            use_ == Use::kStorage ? 1 : 0);
   }
+  ChooseMatchFinder(context_.get(), level_, bytes.size());
   const size_t capacity =
       bytes.size() - (use_ == Use::kStorage ? bytes.size() / 8 : 1);
   if (room->size() < capacity) room->resize(capacity);
