@@ -235,6 +235,10 @@ void ProducerLane::TellPacks(Sent& sent, const v1::PutRecordsResponse& answer,
     const v1::RecordBatchResult& result = answer.batches(index++);
     outcome->shard_id = result.shard_id();
     outcome->sequence_number = result.first_sequence_number();
+    const auto has_callback = [](const Member& member) {
+      return member.done != nullptr;
+    };
+    if (std::ranges::none_of(pack.members(), has_callback)) continue;
     for (Member& member : pack.members()) {
       if (member.done) member.done(outcome);
       IncrementSequenceNumber(&outcome->sequence_number);
