@@ -29,6 +29,7 @@ class Producer:
     def __init__(self, session: Session, sender: Sender) -> None:
         self._session = session
         self._sender = sender
+        self._buffer = sender.buffer
 
     def put(
         self,
@@ -41,14 +42,16 @@ class Producer:
     ) -> Delivery:
         """Buffers a record. It waits only while the buffer is full."""
         encoded = None if headers is None else encode_headers(headers)
+        added = self._buffer.add(data, key, hash_key, encoded)
+        if type(added) is Delivery:
+            return added
         deadline = None if timeout is None else time.monotonic() + timeout
-        while True:
-            added = self._sender.buffer.add(data, key, hash_key, encoded)
-            if isinstance(added, Delivery):
-                return added
+        while not isinstance(added, Delivery):
             left = None if deadline is None else deadline - time.monotonic()
             if not added.wait(left):
                 raise BufferFullError("ProducerFull", "the producer's buffer is full")
+            added = self._buffer.add(data, key, hash_key, encoded)
+        return added
 
     def flush(self, timeout: float | None = None) -> None:
         """Waits for all earlier records, and raises `DeliveryError` if any failed."""

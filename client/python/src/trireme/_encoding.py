@@ -14,6 +14,7 @@ GivenHeaders = Mapping[str, bytes | str] | Iterable[tuple[str, bytes | str]]
 # The key's length, a zero, the number of headers, and the length of the headers and the
 # data together.
 PREFIX = struct.Struct("<HBBI")
+PREFIX_WITHOUT_HEADERS = struct.Struct("<H2xI")
 COMPRESSED_BYTES_MIN = 8 << 10
 
 _HEADER_PREFIX = struct.Struct("<HH")

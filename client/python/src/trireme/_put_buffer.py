@@ -17,7 +17,13 @@ from time import monotonic
 from typing import Any, NamedTuple
 
 from trireme import _exit
-from trireme._encoding import PREFIX, bytes_of, has_headers, sequence_number_at
+from trireme._encoding import (
+    PREFIX,
+    PREFIX_WITHOUT_HEADERS,
+    bytes_of,
+    has_headers,
+    sequence_number_at,
+)
 from trireme._errors import ClosedError, Error, invalid, log
 from trireme._failures import Caller, Failure, Failures, current_caller
 from trireme._fork import Origin
@@ -37,7 +43,7 @@ Route = bytes | int  # A key, or a hash key.
 # Numbers of records that were stored one after the other, their shard, and the first
 # one's sequence number.
 Run = tuple[Sequence[int], str, str]
-_pack_prefix = PREFIX.pack
+_pack_prefix = PREFIX_WITHOUT_HEADERS.pack
 _size_of = operator.attrgetter("size")
 
 
@@ -79,6 +85,12 @@ class Wave:
     def is_open(self, size_max: int) -> bool:
         has_space = self.size < size_max
         return has_space and not self.is_sealed and monotonic() < self.open_until
+
+    def is_due(self) -> bool:
+        """Renews `checked_until`, unless the wave's time is up. Raises after a fork."""
+        self.origin.check()
+        self.checked_until = min(self.origin.checked_until, self.open_until)
+        return self.checked_until == self.open_until
 
     def seal(self) -> None:
         if not self.is_sealed:
@@ -184,8 +196,8 @@ class PutBuffer:
             and 0 < (key_size := len(key)) <= _KEY_CHARACTERS_MAX
             and (data_size := len(data)) < _SAFE_DATA_BYTES
         ):
-            route = key_bytes = key.encode()
-            record = _pack_prefix(key_size, 0, 0, data_size) + key_bytes + data
+            route = key.encode()
+            record = _pack_prefix(key_size, data_size) + route + data
         else:
             record, route = self._encode(data, key, hash_key, headers)
         size = len(record) + _RECORD_OVERHEAD_BYTES
@@ -195,7 +207,9 @@ class PutBuffer:
                 wave = self._waves[-1]
             except IndexError:
                 wave = _NO_WAVE
-            if wave.size + size > wave.checked_size or monotonic() > wave.checked_until:
+            if wave.size + size > wave.checked_size or (
+                monotonic() > wave.checked_until and wave.is_due()
+            ):
                 if isinstance(found := self._wave_for(size), Latch):
                     return found
                 wave = found
@@ -213,7 +227,8 @@ class PutBuffer:
             self._wake()
             wave.is_announced = True
         delivery = Delivery()
-        delivery._wave, delivery._index = wave, index
+        delivery._wave = wave
+        delivery._index = index
         return delivery
 
     def _encode(
@@ -243,7 +258,7 @@ class PutBuffer:
             raise invalid(
                 f"the record has {size} bytes; the limit is {_RECORD_BYTES_MAX}"
             )
-        prefix = _pack_prefix(len(key_bytes), 0, header_count, len(body))
+        prefix = PREFIX.pack(len(key_bytes), 0, header_count, len(body))
         return prefix + key_bytes + body, route
 
     def _wave_for(self, size: int) -> Wave | Latch:
