@@ -8,6 +8,7 @@ import os
 import pathlib
 import select
 import shutil
+import signal
 import subprocess
 import sys
 from typing import Any
@@ -20,6 +21,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 PEERS = pathlib.Path("build/peers").resolve()
 NODES = range(3)
 PATIENCE_SECONDS = 180
+PAUSE_MS_MAX = 3_600_000
 
 Command = list[str | pathlib.Path]
 
@@ -94,6 +96,9 @@ class Cluster:
 
     def execute(self, client: str) -> Figures:
         return json.loads(self._exchange(client, "start"))
+
+    def set_paused(self, is_paused: bool) -> None:
+        """Frees the machine for another cluster, if this one is costly when idle."""
 
     def log_ends(self) -> str:
         return "".join(
@@ -263,6 +268,9 @@ class Kafka(Cluster):
             "log.dirs": f"{self.directory}/data-{node}",
             "min.insync.replicas": 2,
             "log.segment.delete.delay.ms": 0,
+            "broker.session.timeout.ms": PAUSE_MS_MAX,
+            "controller.quorum.fetch.timeout.ms": PAUSE_MS_MAX,
+            "replica.lag.time.max.ms": PAUSE_MS_MAX,
             # The kernel chooses larger buffers than Kafka's defaults.
             "socket.send.buffer.bytes": -1,
             "socket.receive.buffer.bytes": -1,
@@ -294,6 +302,11 @@ class Kafka(Cluster):
             raise RuntimeError("Kafka cannot format its directories")
         for node, path in enumerate(paths):
             self._start_node(node, self._java("kafka.Kafka", path))
+
+    def set_paused(self, is_paused: bool) -> None:
+        """The idle JVMs take a fifth of a core."""
+        for process in self._processes:
+            process.send_signal(signal.SIGSTOP if is_paused else signal.SIGCONT)
 
     def driver_command(self, client: str) -> Command:
         return {
