@@ -31,19 +31,17 @@ bool PutCall::TakesEncoded(absl::Duration wait) {
 }
 
 bool PutCall::Write(bool is_large) {
-  {
-    const absl::MutexLock lock(&mu_,
-                               absl::Condition(this, &PutCall::IsIdleOrEnded));
-    if (are_reads_done_ || has_write_failed_) return false;
-    if (is_large) {
-      large_request_.Swap(&request_);
-      is_writing_ = true;
-    }
-  }
   if (!is_large) return stream_->Write(request_);
   if (!writer_.joinable())
     writer_ = std::thread([self = shared_from_this()] { self->RunWriter(); });
-  return true;
+  const absl::MutexLock lock(&mu_);
+  if (are_reads_done_) return false;
+  is_writing_ = true;
+  const auto is_over = [this]() ABSL_SHARED_LOCKS_REQUIRED(mu_) {
+    return !is_writing_ || are_reads_done_;
+  };
+  mu_.Await(absl::Condition(&is_over));
+  return !is_writing_ && !has_write_failed_;
 }
 
 void PutCall::RunWriter() {
@@ -55,7 +53,7 @@ void PutCall::RunWriter() {
       const absl::MutexLock lock(&mu_, absl::Condition(&has_work));
       if (!is_writing_) return;
     }
-    const bool is_written = stream_->Write(large_request_);
+    const bool is_written = stream_->Write(request_);
     const absl::MutexLock lock(&mu_);
     is_writing_ = false;
     has_write_failed_ = !is_written;
@@ -64,8 +62,7 @@ void PutCall::RunWriter() {
 
 void PutCall::WritesDone() {
   {
-    const absl::MutexLock lock(&mu_,
-                               absl::Condition(this, &PutCall::IsIdleOrEnded));
+    const absl::MutexLock lock(&mu_);
     if (is_writing_) return;  // Then the call has ended.
   }
   stream_->WritesDone();

@@ -1,7 +1,6 @@
 // One PutRecordsStream call. While a node's socket is full, gRPC does not end a
 // write even if its call is canceled. So large requests are written by another
-// thread, which can be left behind and then owns the call. The caller
-// compresses its next request in the meantime.
+// thread, which can be left behind and then owns the call.
 //
 // One thread writes and finishes, and another one reads.
 #ifndef TRIREME_CLIENT_INTERNAL_PRODUCER_PUT_CALL_H_
@@ -26,10 +25,8 @@ class PutCall : public std::enable_shared_from_this<PutCall> {
   grpc::ClientContext& context() { return context_; }
   void Start(const Endpoint& connection);
 
-  // Fill it, and then call Write.
+  // Fill it, and then call Write. After a failed Write, do not touch it.
   v1::PutRecordsRequest& request() { return request_; }
-  // It waits for the previous write, and for this one unless it is large. False
-  // if one of those has failed.
   bool Write(bool is_large);
   void WritesDone();
 
@@ -50,16 +47,12 @@ class PutCall : public std::enable_shared_from_this<PutCall> {
 
  private:
   void RunWriter();
-  bool IsIdleOrEnded() const ABSL_SHARED_LOCKS_REQUIRED(mu_) {
-    return !is_writing_ || are_reads_done_;
-  }
 
   grpc::ClientContext context_;
   std::unique_ptr<
       grpc::ClientReaderWriter<v1::PutRecordsRequest, v1::PutRecordsResponse>>
       stream_;
   v1::PutRecordsRequest request_;
-  v1::PutRecordsRequest large_request_;  // The writer's, while is_writing_.
   std::thread writer_;  // It starts with the first large request.
 
   absl::Mutex mu_;
