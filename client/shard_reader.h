@@ -35,7 +35,8 @@ class ShardReader {
   // views are valid until the next read into that page. After an error, the
   // page has no records. A lower `limit` takes the node more CPU time.
   // With `reads_ahead`, another thread requests the next page while this one is
-  // decompressed. The next read uses that response if it has the same `limit`.
+  // decompressed. The next read uses that response if it has records, and if
+  // `limit` is the same.
   absl::Status Read(ViewPage* page, int limit = 10'000,
                     bool reads_ahead = false);
 

@@ -7,6 +7,13 @@
 #include "client/status_macros.h"
 
 namespace trireme::client {
+namespace {
+
+bool HasRecords(const v1::GetRecordsResponse& page) {
+  return !page.blocks().empty() || !page.records().empty();
+}
+
+}  // namespace
 
 absl::StatusOr<v1::GetRecordsResponse> ShardReader::Next(int limit) {
   ViewPage page;
@@ -26,8 +33,8 @@ absl::Status ShardReader::Read(ViewPage* page, int limit, bool reads_ahead) {
     *page = {};
     return status;
   }
-  const bool is_empty = response.blocks().empty() && response.records().empty();
-  if (reads_ahead && !is_empty && !response.next_shard_iterator().empty())
+  if (reads_ahead && HasRecords(response) &&
+      !response.next_shard_iterator().empty())
     FetchEarly(response.next_shard_iterator(), limit);
   status = page->records.Assign(response);
   // The node's version of zstd may take a frame that ours does not.
@@ -66,10 +73,15 @@ absl::Status ShardReader::Fetch(int limit, v1::GetRecordsResponse* response) {
                                            stream_name_, shard_id_, position_));
   }
   EarlyPage early = std::exchange(early_, {});
-  if (early.iterator != iterator_ || early.limit != limit)
-    return client_.GetRecords(RequestFor(iterator_, limit), response);
-  CLIENT_ASSIGN_OR_RETURN(*response, early.response.get());
-  return absl::OkStatus();
+  if (early.iterator == iterator_ && early.limit == limit) {
+    absl::StatusOr<v1::GetRecordsResponse> page = early.response.get();
+    // An error or the lack of records may no longer be true.
+    if (page.ok() && HasRecords(*page)) {
+      *response = *std::move(page);
+      return absl::OkStatus();
+    }
+  }
+  return client_.GetRecords(RequestFor(iterator_, limit), response);
 }
 
 void ShardReader::FetchEarly(const std::string& iterator, int limit) {

@@ -242,6 +242,19 @@ TEST_F(ClientTest, AReaderThatReadsAheadNeitherSkipsNorRepeats) {
   EXPECT_TRUE(reader.caught_up());
 }
 
+TEST_F(ClientTest, AReaderIsNotCaughtUpByAnEmptyPageThatItHasReadAhead) {
+  MakeStream("s");
+  ASSERT_TRUE(client_->PutRecord(Record("x")).ok());
+  ShardReader reader(*client_, "s", "shardId-000000000000", FromTrimHorizon());
+  ViewPage page;
+  ASSERT_TRUE(reader.Read(&page, 1, /*reads_ahead=*/true).ok());
+  ASSERT_TRUE(fake_.AwaitCall("GetRecords", 2));
+  ASSERT_TRUE(client_->PutRecord(Record("y")).ok());
+  ASSERT_TRUE(reader.Read(&page, 1, /*reads_ahead=*/true).ok());
+  ASSERT_EQ(page.records.size(), 1U);
+  EXPECT_EQ(page.records.back().data(), "y");
+}
+
 TEST_F(ClientTest, AReaderEndsWithAClosedShard) {
   MakeStream("s");
   ASSERT_TRUE(client_->PutRecord(Record("x")).ok());
