@@ -20,19 +20,20 @@ ZSTD_DCtx* ThreadDecompressor() {
   return context.get();
 }
 
-// A hash table that fits the L1 cache saves a tenth of the fastest level's
-// time, for 1 to 6% more bytes. Smaller inputs are faster with zstd's own
-// choice.
+// A hash table that fits the L1 cache saves a tenth of level 1's time, for 1 to
+// 6% more bytes. Smaller inputs are faster with zstd's own choice.
 void ChooseMatchFinder(ZSTD_CCtx* context, int level, size_t bytes) {
   constexpr size_t kLargeBytesMin = 32 << 10;
   constexpr int kHashLog = 12;
   constexpr int kMatchBytesMin = 7;
-  constexpr int kOfTheLevel = 0;
+  constexpr int kLevelDefault = 0;
+  // A frame that did not fit its buffer is still open.
+  ZSTD_CCtx_reset(context, ZSTD_reset_session_only);
   const bool is_fast = level == kZstdLevel && bytes >= kLargeBytesMin;
   ZSTD_CCtx_setParameter(context, ZSTD_c_hashLog,
-                         is_fast ? kHashLog : kOfTheLevel);
+                         is_fast ? kHashLog : kLevelDefault);
   ZSTD_CCtx_setParameter(context, ZSTD_c_minMatch,
-                         is_fast ? kMatchBytesMin : kOfTheLevel);
+                         is_fast ? kMatchBytesMin : kLevelDefault);
 }
 
 absl::Status CannotExpand(absl::string_view why) {

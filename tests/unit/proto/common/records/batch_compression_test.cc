@@ -39,6 +39,21 @@ TEST(BatchCompressorTest, AStreamThatDoesNotCompressIsTriedAgainLater) {
   EXPECT_NE(CompressOne(compressor, 1, text), "");
 }
 
+TEST(BatchCompressorTest, AFrameDoesNotDependOnEarlierBatches) {
+  BatchCompressor used;
+  uint32_t stream = 0;
+  for (const size_t bytes : {100'000, 9'000, 600'000, 20'000}) {
+    EXPECT_EQ(CompressOne(used, ++stream, NoiseBytes(700'000 - bytes)), "");
+    const std::string text = TextBytes(bytes);
+    const std::string frame = CompressOne(used, 0, text);
+    BatchCompressor fresh;
+    EXPECT_TRUE(frame == CompressOne(fresh, 0, text)) << bytes;
+    std::string out;
+    ASSERT_TRUE(ExpandBatch(frame, &out).ok());
+    EXPECT_TRUE(out == text) << bytes;
+  }
+}
+
 TEST(BatchCompressorTest, ACorruptFrameNeverExpandsToOtherBytes) {
   BatchCompressor compressor;
   const std::string text = TextBytes(600);
