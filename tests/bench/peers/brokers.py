@@ -21,6 +21,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 PEERS = pathlib.Path("build/peers").resolve()
 NODES = range(3)
 PATIENCE_SECONDS = 180
+# Kafka takes no node for dead after a pause of this length.
 PAUSE_MS_MAX = 3_600_000
 
 Command = list[str | pathlib.Path]
@@ -61,6 +62,7 @@ class Cluster:
     clients: dict[str, str]
     codecs = ("none",)
     has_jit = False
+    idle_cores = 0.1  # With less CPU use than this, the nodes count as idle.
     # The share of each load's records that it gets.
     share = 1.0
 
@@ -236,6 +238,7 @@ class Kafka(Cluster):
     }
     codecs = ("lz4", "zstd")
     has_jit = True
+    idle_cores = 0.25
 
     def __init__(self, *arguments: Any, flushes: bool = False) -> None:
         super().__init__(*arguments)
@@ -304,7 +307,7 @@ class Kafka(Cluster):
             self._start_node(node, self._java("kafka.Kafka", path))
 
     def set_paused(self, is_paused: bool) -> None:
-        """The idle JVMs take a fifth of a core."""
+        """Stops the JVMs, which take a fifth of a core even when they are idle."""
         for process in self._processes:
             process.send_signal(signal.SIGSTOP if is_paused else signal.SIGCONT)
 

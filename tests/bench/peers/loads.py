@@ -41,7 +41,8 @@ class Run:
     ) -> contextlib.AbstractContextManager[Figures]:
         if self.is_warm_up:
             return contextlib.nullcontext(collections.defaultdict(float))
-        return meter.measured(self.cluster.pids, client_cpu, records)
+        cluster = self.cluster
+        return meter.measured(cluster.pids, cluster.idle_cores, client_cpu, records)
 
     def drive(self, client: str, job: Job, records: int) -> Figures:
         pid = self.cluster.prepare(client, job)

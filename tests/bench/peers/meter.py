@@ -12,7 +12,6 @@ from concurrent.futures import ThreadPoolExecutor
 Figures = dict[str, float]
 
 IDLE_INTERVAL_SECONDS = 0.1
-IDLE_SHARE_OF_CORE = 0.1
 IDLE_WAIT_SECONDS_MAX = 3
 # The numbers of writers and the sizes of their writes.
 DISK_PATTERNS = ((3, 1 << 20), (6, 4 << 20))
@@ -40,20 +39,20 @@ def machine_busy_seconds() -> float:
     return (sum(ticks) - ticks[3] - ticks[4]) / os.sysconf("SC_CLK_TCK")
 
 
-def await_idle(pids: list[int]) -> float:
+def await_idle(pids: list[int], idle_cores: float) -> float:
     """Returns the processes' CPU seconds, without those of the idle interval."""
     deadline = time.monotonic() + IDLE_WAIT_SECONDS_MAX
     while True:
         before = cpu_seconds(*pids)
         time.sleep(IDLE_INTERVAL_SECONDS)
         share = (cpu_seconds(*pids) - before) / IDLE_INTERVAL_SECONDS
-        if share < IDLE_SHARE_OF_CORE or time.monotonic() > deadline:
+        if share < idle_cores or time.monotonic() > deadline:
             return before
 
 
 @contextlib.contextmanager
 def measured(
-    brokers: list[int], client_cpu: Callable[[], float], records: int
+    brokers: list[int], idle_cores: float, client_cpu: Callable[[], float], records: int
 ) -> Iterator[Figures]:
     """The figures are complete when the block has ended."""
 
@@ -62,7 +61,7 @@ def measured(
         return cpu_seconds(*brokers), client_cpu(), machine_busy_seconds(), *disk
 
     os.sync()
-    await_idle(brokers)
+    await_idle(brokers, idle_cores)
     figures: Figures = {}
     before, start = counters(), time.perf_counter()
     yield figures
@@ -74,7 +73,7 @@ def measured(
         seconds=seconds,
         rate=records / seconds,
         brokers_us=cpu * 1e6 / records,
-        until_idle_us=(await_idle(brokers) - before[0]) * 1e6 / records,
+        until_idle_us=(await_idle(brokers, idle_cores) - before[0]) * 1e6 / records,
         client_us=client * 1e6 / records,
         read_mb_s=read / 1e6 / seconds,
         written_mb_s=written / 1e6 / seconds,
