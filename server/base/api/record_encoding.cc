@@ -41,7 +41,8 @@ constexpr char kNanosTag = 2 << 3;
 constexpr size_t kOverheadBytes = 112;
 // What a record of today takes of these, give or take a few bytes.
 constexpr uint64_t kFramingBytes = 80;
-// From this size on, another round trip for blocks is faster than more records.
+// A run of single records ends at this size, so that the next read can return
+// whole blocks, which is faster.
 constexpr size_t kBytesBeforeBlocks = 256 << 10;
 
 size_t VarintBytes(uint64_t value) {

@@ -87,7 +87,7 @@ class Wave:
         return has_space and not self.is_sealed and monotonic() < self.open_until
 
     def is_due(self) -> bool:
-        """Renews `checked_until`, unless the wave's time is up. Raises after a fork."""
+        """Returns whether its time is nearly up, and renews `checked_until`."""
         self.origin.check()
         self.checked_until = min(self.origin.checked_until, self.open_until)
         return self.checked_until == self.open_until
