@@ -213,7 +213,7 @@ class Trireme(Cluster):
             run(self.cli("stream", "start-stream-encryption", *options, "--key-id=any"))
 
     def delete(self, job: Job) -> None:
-        run(self.cli("stream", "delete", job.stream, "--wait"))
+        """Keeps it, because the nodes would rewrite their files during later runs."""
 
     def put_lines(self, job: Job, lines: pathlib.Path) -> Command:
         return self.cli("put", job.stream, "--lines", lines, "--key-field", "1")
