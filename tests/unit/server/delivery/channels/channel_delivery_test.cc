@@ -339,6 +339,7 @@ TEST_F(ChannelDeliveryTest, AnAggregateThatMultipliesItsHeadersIsRejected) {
   ASSERT_OK(node_.PutAll("s", {entry}));
   StepAfter(absl::Seconds(5));
   EXPECT_EQ(Progress().delivered, 0U);
+  EXPECT_EQ(Progress().rejected, 1U);
   const auto errors = ObjectsIn("bad");
   ASSERT_THAT(errors, SizeIs(1));
   EXPECT_THAT(errors.begin()->second,
