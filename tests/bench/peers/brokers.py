@@ -21,7 +21,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 PEERS = pathlib.Path("build/peers").resolve()
 NODES = range(3)
 PATIENCE_SECONDS = 180
-# Kafka takes no node for dead after a pause of this length.
+# Kafka's timeouts for failure detection, which must outlast a pause between turns.
 PAUSE_MS_MAX = 3_600_000
 
 Command = list[str | pathlib.Path]
