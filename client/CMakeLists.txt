@@ -2,7 +2,8 @@
 trireme_sources(sources internal/*)
 add_library(trireme_client STATIC ${sources})
 # One archive has it all, so that programs link as before.
-target_sources(trireme_client PRIVATE $<TARGET_OBJECTS:trireme_records>)
+target_sources(trireme_client PRIVATE $<TARGET_OBJECTS:trireme_filters>
+                                      $<TARGET_OBJECTS:trireme_records>)
 target_link_libraries(trireme_client
   PUBLIC absl::span absl::status absl::statusor absl::strings absl::time
          absl::cord absl::synchronization absl::any_invocable

@@ -50,7 +50,7 @@ struct BatchOptions {
   // 1..900 whole seconds, or 0: none. Each parallel lane has its own state.
   absl::Duration tumbling_window = absl::ZeroDuration();
   // Records that match none of these patterns are skipped; at most 5
-  // (client/internal/batch/event_filter.h). None: all are handled.
+  // (proto/common/filters/event_filter.h). None: all are handled.
   std::vector<std::string> filters;
   // Where discarded batches are told of. Null: nowhere.
   std::shared_ptr<FailureDestination> failure_destination;

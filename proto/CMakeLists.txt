@@ -76,10 +76,12 @@ trireme_protos(trireme_api_proto GRPC FILES
   trireme/v1/settings.proto
   trireme/v1/streams.proto
   trireme/v1/cluster.proto
-  trireme/v1/consumer_groups.proto)
+  trireme/v1/consumer_groups.proto
+  trireme/v1/consume.proto)
 target_include_directories(trireme_api_proto SYSTEM PUBLIC
   $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}/trireme>)
-trireme_hot_protos(v1/aggregated_record.pb.cc v1/records.pb.cc)
+trireme_hot_protos(v1/aggregated_record.pb.cc v1/consume.pb.cc
+                   v1/records.pb.cc)
 add_subdirectory(common)
 if(TRIREME_CLIENT_ONLY)
   return()

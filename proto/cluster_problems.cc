@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "proto/common/text/control_characters.h"
 
 namespace trireme {
 namespace {
@@ -257,6 +258,17 @@ void ProblemFinder::CheckCluster() {
         " are stored in plaintext; give all nodes the same `master_keys`, and "
         "the cluster wraps them automatically")
         .set_count(static_cast<uint32_t>(names.size()));
+  }
+  if (!status_.stalled_workers().empty()) {
+    const v1::StalledWorker& worker = status_.stalled_workers(0);
+    Add(warnings_, "worker_stalled", 0, "worker '",
+        EscapeControlCharacters(worker.worker_id()), "' of consumer group '",
+        worker.group_name(), "' has made no progress in ", worker.shard_id(),
+        " of stream '", worker.stream_name(), "' for ",
+        RoughDuration(absl::Milliseconds(worker.stalled_ms())),
+        "; restart it, or use `trireme group skip` for a record that it cannot "
+        "process")
+        .set_count(static_cast<uint32_t>(status_.stalled_workers_size()));
   }
   if (status_.lets_strangers_in()) {
     Add(warnings_, "authentication_disabled", status_.answered_by(),

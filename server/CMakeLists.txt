@@ -4,7 +4,7 @@
 add_library(trireme_server_libraries INTERFACE)
 target_link_libraries(trireme_server_libraries INTERFACE
   trireme_api_proto trireme_backup trireme_command_proto trireme_grpc_transport
-  trireme_cluster_problems trireme_crypto
+  trireme_cluster_problems trireme_crypto trireme_filters
   trireme_objects trireme_processes trireme_records trireme_text
   absl::random_random gRPC::grpc++_reflection nlohmann_json::nlohmann_json
   spdlog::spdlog yaml-cpp Boost::headers OpenSSL::Crypto OpenSSL::SSL
@@ -38,6 +38,7 @@ trireme_server_unit(data_path
   queues/* tier/* access/access access/access_directory access/audit_log
   access/authorizer access/key_token access/policy_conditions
   access/policy_evaluator access/resource_finder broker/broker)
+trireme_server_unit(consume_path streams/consuming/*)
 trireme_server_unit(delivery_path
   delivery/avro_decoder delivery/batch_memory delivery/channel_delivery
   delivery/channel_record delivery/delivery_batch delivery/error_line
@@ -55,7 +56,8 @@ trireme_server_unit(aws_path
   aws/kinesis/get_records aws/kinesis/kinesis_api aws/kinesis/put_record*
   aws/kinesis/queue_records aws/kinesis/subscribe_to_shard)
 trireme_server_unit(grpc_path
-  grpc/api_service grpc/call_* grpc/grpc_status grpc/put_records_stream
+  grpc/api_service grpc/call_* grpc/consume_call
+  grpc/grpc_status grpc/put_records_stream
   grpc/queues_service grpc/record* grpc/start_interceptor grpc/subscribe_call
   grpc/unary_call)
 
@@ -93,5 +95,5 @@ target_link_libraries(triremed PRIVATE trireme_warnings trireme_server
                       absl::failure_signal_handler absl::symbolize)
 trireme_link_first(triremed trireme_formats trireme_storage trireme_raft
   trireme_replication trireme_grpc_transport trireme_records trireme_text
-  trireme_data_path trireme_delivery_path trireme_http trireme_http_server
-  trireme_aws_path trireme_grpc_path)
+  trireme_data_path trireme_consume_path trireme_delivery_path trireme_http
+  trireme_http_server  trireme_aws_path trireme_grpc_path)

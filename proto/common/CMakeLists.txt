@@ -9,6 +9,7 @@ endfunction()
 
 trireme_common(records absl::flat_hash_map absl::function_ref absl::int128
   trireme_api_proto OpenSSL::Crypto PkgConfig::ZSTD)
+trireme_common(filters absl::span nlohmann_json::nlohmann_json)
 if(TRIREME_CLIENT_ONLY)
   return()
 endif()

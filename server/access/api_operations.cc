@@ -69,6 +69,7 @@ constexpr ApiOperation kOperations[] = {
     {"trireme:ResetConsumerGroup", kGroup},
     // A policy that allows or denies resetting a group covers its shards too.
     {"trireme:ResetConsumerGroupShard", kGroup, "trireme:ResetConsumerGroup"},
+    {"trireme:SkipRecord", kGroup, "trireme:ResetConsumerGroup"},
     {"trireme:DeleteConsumerGroup", kGroup},
     {"trireme:Heartbeat", kWorkerGroup},
     {"trireme:Checkpoint", kWorkerGroup},

@@ -40,6 +40,7 @@
 #include "server/streams/consumers/consumer_group_operations.h"
 #include "server/streams/consumers/consumer_operations.h"
 #include "server/streams/consumers/subscribe_operations.h"
+#include "server/streams/consuming/consume_operations.h"
 #include "server/streams/leader/dictionary_removal.h"
 #include "server/streams/reading/read_operations.h"
 #include "server/streams/reading/shard_reader.h"
@@ -59,6 +60,7 @@ namespace trireme {
 struct BrokerCore {
   BrokerCore(const BrokerOptions& options, const BrokerParts& parts);
 
+  const LeaseTable* const leases;
   const TokenSigner signer;
   const RateLimits rates;
   const CallMeter meter;
@@ -115,6 +117,7 @@ struct Broker::Operations : BrokerCore {
   EventRoom event_room;
   Subscriptions pushed;
   SubscribeOperations subscribes;
+  ConsumeOperations consumes;
   KeptQueues kept_queues;
   QueueOperations queues;
   OutletLabelOperations<Queue> queue_labels;

@@ -39,6 +39,11 @@ ProducerReleases& Broker::producer_releases() {
 ReadOperations& Broker::reads() { return operations_->reads; }
 SubscribeOperations& Broker::subscriptions() { return operations_->subscribes; }
 Subscriptions& Broker::open_subscriptions() { return operations_->pushed; }
+ConsumeOperations& Broker::consumes() { return operations_->consumes; }
+void Broker::StopReaders() {
+  operations_->consumes.Stop();
+  operations_->pushed.Stop();
+}
 const ShardReader& Broker::reader() const { return operations_->reader; }
 Router& Broker::router() { return operations_->router; }
 ConsumerGroupOperations& Broker::consumer_groups() {
@@ -155,6 +160,7 @@ ClusterStatus Broker::DescribeCluster() const {
     node.is_drained = found != kept.end() && found->second.is_drained;
   }
   status.unprotected_streams = operations_->key_wrapping.UnprotectedStreams();
+  status.stalled_workers = FindStalledWorkers(*catalog_, *operations_->leases);
   status.stream_count = catalog_->stream_count();
   status.open_shard_count = catalog_->open_shard_count();
   status.lets_strangers_in = options_.lets_strangers_in &&

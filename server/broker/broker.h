@@ -35,6 +35,7 @@ class BalanceOperations;
 class CapacityOperations;
 class ChannelOperations;
 class Clock;
+class ConsumeOperations;
 class ConsumerGroupOperations;
 class ConsumerOperations;
 class DataKeyOperations;
@@ -153,8 +154,9 @@ struct BrokerParts {
   // The same for administration and tables, and for schema compatibility.
   WorkPool* admin_pool = nullptr;
   WorkPool* schema_pool = nullptr;
-  Workers* packers = nullptr;     // Null: a put is encrypted by one thread.
-  WorkPool* tier_pool = nullptr;  // Waits for the tier. Null: there is none.
+  WorkPool* consume_pool = nullptr;  // The same for filters and outputs.
+  Workers* packers = nullptr;        // Null: a put is encrypted by one thread.
+  WorkPool* tier_pool = nullptr;     // Waits for the tier. Null: there is none.
 };
 
 // What a node holds for its callers.
@@ -202,6 +204,9 @@ class Broker {
   ReadOperations& reads();
   SubscribeOperations& subscriptions();
   Subscriptions& open_subscriptions();
+  ConsumeOperations& consumes();
+  // Ends all subscriptions and Consume calls, and rejects new ones.
+  void StopReaders();
   const ShardReader& reader() const;
   Router& router();
   ConsumerGroupOperations& consumer_groups();

@@ -5,6 +5,8 @@
 #include <optional>
 #include <utility>
 
+#include "storage/consumer_groups/lease_table.h"
+
 namespace trireme {
 namespace {
 
@@ -93,6 +95,33 @@ std::vector<WaitingNode> WaitingNodesOf(const std::vector<KnownNode>& known) {
   std::vector<WaitingNode> all;
   for (auto& [node, one] : waiting) all.push_back(std::move(one));
   return all;
+}
+
+std::vector<StalledWorker> FindStalledWorkers(const Catalog& catalog,
+                                              const LeaseTable& leases) {
+  constexpr size_t kStalledWorkersMax = 100;
+  std::vector<std::pair<StreamId, StalledWorker>> found;
+  leases.Read([&found](const ConsumerGroups& groups) {
+    for (const auto& [id, group] : groups) {
+      for (const auto& [number, worker] : group.workers) {
+        if (worker.stall.stalled_ms == 0) continue;
+        found.emplace_back(id.stream, StalledWorker{"", group.name, worker.name,
+                                                    worker.stall.shard,
+                                                    worker.stall.stalled_ms});
+      }
+    }
+  });
+  std::ranges::stable_sort(found, std::greater(), [](const auto& entry) {
+    return entry.second.stalled_ms;
+  });
+  std::vector<StalledWorker> workers;
+  for (auto& [id, worker] : found) {
+    const auto stream = catalog.Find(id);
+    if (stream == nullptr || workers.size() == kStalledWorkersMax) continue;
+    worker.stream = stream->name;
+    workers.push_back(std::move(worker));
+  }
+  return workers;
 }
 
 PlacementStatus DescribePlacement(const Catalog& catalog) {

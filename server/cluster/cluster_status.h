@@ -57,9 +57,19 @@ struct PlacementStatus {
   std::vector<RecentMove> moves;  // The newest.
 };
 
+class LeaseTable;
+
 struct RecordedBackup {
   std::string run_name;
   absl::Time finished;
+};
+
+struct StalledWorker {
+  std::string stream;
+  std::string group;
+  std::string worker;
+  ShardIndex shard;
+  int64_t stalled_ms = 0;
 };
 
 struct ClusterStatus {
@@ -75,10 +85,15 @@ struct ClusterStatus {
   bool lets_strangers_in = false;  // The asked node, from other machines.
   std::optional<RecordedBackup> last_backup;
   std::vector<std::string> unprotected_streams;  // See DataKeyWrapping.
+  std::vector<StalledWorker> stalled_workers;    // Longest first.
 };
 
 // Those that any node was asked by; by node id.
 std::vector<WaitingNode> WaitingNodesOf(const std::vector<KnownNode>& known);
+
+// The workers that have been stalled longest, up to 100.
+std::vector<StalledWorker> FindStalledWorkers(const Catalog& catalog,
+                                              const LeaseTable& leases);
 
 // Looks at all shards there are.
 PlacementStatus DescribePlacement(const Catalog& catalog);

@@ -2,6 +2,7 @@
 
 #include "proto/cluster_problems.h"
 #include "proto/common/text/utf8.h"
+#include "storage/base/shard_id.h"
 
 namespace trireme {
 namespace {
@@ -102,6 +103,14 @@ void EncodeStatus(const ClusterStatus& status,
   message->set_lets_strangers_in(status.lets_strangers_in);
   for (const std::string& name : status.unprotected_streams)
     message->add_unprotected_streams(name);
+  for (const StalledWorker& worker : status.stalled_workers) {
+    v1::StalledWorker& added = *message->add_stalled_workers();
+    added.set_stream_name(worker.stream);
+    added.set_group_name(worker.group);
+    added.set_worker_id(worker.worker);
+    added.set_shard_id(ShardIdToString(worker.shard));
+    added.set_stalled_ms(worker.stalled_ms);
+  }
   if (!status.last_backup.has_value()) return;
   v1::LastBackup& backup = *message->mutable_last_backup();
   backup.set_run_name(status.last_backup->run_name);

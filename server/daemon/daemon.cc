@@ -1,5 +1,7 @@
 #include "server/daemon/daemon.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <array>
 #include <csignal>
@@ -100,6 +102,15 @@ void WaitForStop(const Retirement& retirement, absl::FunctionRef<void()> look,
     if (signal == SIGHUP) reload();
     look();
   }
+}
+
+// A test that is killed must not leave its cluster running.
+void StopAtEndOfInput() {
+  std::thread([] {
+    for (char byte = 0; ::read(STDIN_FILENO, &byte, 1) > 0;) {
+    }
+    ::kill(::getpid(), SIGTERM);
+  }).detach();
 }
 
 // Who we are on this disk; asks the peers until the cluster is formed. None
@@ -467,6 +478,7 @@ absl::Status RunDevCluster(const DaemonFlags& flags) {
   for (LifecycleDriver& lifecycle : lifecycles) lifecycle.Start();
   front_end.Serve(&cluster->node(0));
   LogDevAddresses(flags, front_options, front_end);
+  if (flags.temporary) StopAtEndOfInput();
   WaitForStop(
       Retirement(), [] {},
       [&] {

@@ -24,6 +24,10 @@
 namespace trireme {
 namespace {
 
+constexpr uint64_t kTemporarySegmentBytes = 1U << 20U;
+// The first elections take 12 to 24 ticks.
+constexpr absl::Duration kTemporaryTick = absl::Milliseconds(20);
+
 // They mostly wait, so their number does not follow the cores.
 constexpr int kTierReadThreads = 32;
 
@@ -301,6 +305,11 @@ NodeOptions NodeOptionsFor(const DaemonFlags& flags) {
   LimitMemory(memory, &options);
   options.state.stop_opening = StopIsPending;
   options.state.tier = TierOptionsFor(flags.tier, memory);
+  if (flags.temporary) {
+    options.state.reserves_space = false;
+    options.log.segment_bytes = kTemporarySegmentBytes;
+    options.loop.tick = kTemporaryTick;
+  }
   return options;
 }
 

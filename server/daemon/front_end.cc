@@ -104,6 +104,7 @@ FrontEnd::FrontEnd(const FrontEndOptions& options, AuditLog* audit)
       far_pool_("far", options.read_threads, kJobsMax),
       tier_pool_("tier-read", options.tier_threads, kJobsMax),
       inspect_pool_("inspect", kInspectThreads, kInspectionsMax),
+      consume_pool_("consume", options.read_threads, kJobsMax),
       admin_pool_("admin", kAdminThreads, kJobsMax),
       schema_pool_("schemas", kSchemaThreads, kSchemaChangesMax),
       timers_(Machine::Current().clock()),
@@ -345,6 +346,7 @@ void FrontEnd::CreateBroker(Node* node) {
                           .inspect_pool = &inspect_pool_,
                           .admin_pool = &admin_pool_,
                           .schema_pool = &schema_pool_,
+                          .consume_pool = &consume_pool_,
                           .packers = &node->packers(),
                           .tier_pool = tier_pool});
   log_answers_ = std::make_unique<LogAnswers>(LogAnswersParts{
@@ -471,7 +473,7 @@ void FrontEnd::Stop(absl::Duration grace) {
   if (broker_ != nullptr) {
     broker_->kept_channels().Stop();
     broker_->kept_queues().Stop();
-    broker_->open_subscriptions().Stop();
+    broker_->StopReaders();
   }
   if (verifier_ != nullptr) verifier_->Stop();
   if (log_answers_ != nullptr) log_answers_->Stop();
@@ -492,6 +494,7 @@ void FrontEnd::Stop(absl::Duration grace) {
   far_pool_.Stop();
   tier_pool_.Stop();
   inspect_pool_.Stop();
+  consume_pool_.Stop();
   admin_pool_.Stop();
   schema_pool_.Stop();
 }

@@ -183,6 +183,7 @@ class FrontEnd {
   WorkPool far_pool_;  // Its threads wait for other cells.
   WorkPool tier_pool_;
   WorkPool inspect_pool_;
+  WorkPool consume_pool_;
   WorkPool admin_pool_;
   WorkPool schema_pool_;
   Timers timers_;

@@ -72,6 +72,7 @@ absl::StatusOr<std::unique_ptr<GrpcServer>> GrpcServer::Start(
   services.push_back(std::make_unique<RecordsService>(&server->served_));
   services.push_back(std::make_unique<StreamsService>(&server->served_));
   services.push_back(std::make_unique<ConsumerGroupsService>(&server->served_));
+  services.push_back(std::make_unique<ConsumersService>(&server->served_));
   services.push_back(std::make_unique<ClusterService>(&server->served_));
   services.push_back(std::make_unique<AccessService>(&server->served_));
   services.push_back(std::make_unique<SchemasService>(&server->served_));
@@ -139,7 +140,7 @@ void GrpcServer::Stop(absl::Duration grace) {
   if (server_ == nullptr) return;
   StartDraining();
   if (const auto broker = served_.Get(); broker.ok()) {
-    (*broker)->open_subscriptions().Stop();
+    (*broker)->StopReaders();
   }
   listener_->Stop();
   waker_.reset();

@@ -42,6 +42,18 @@ LeasePosition CheckpointBefore(Counter next) {
                        kLastRecordSecond};
 }
 
+bool CoversWholeRecord(const LeasePosition& position) {
+  return position.kind == LeasePositionKind::kSequenceNumber &&
+         (position.sub_sequence >= kWholeRecordSubSequence ||
+          position.record_s == kLastRecordSecond);
+}
+
+bool HasPassed(const LeasePosition& checkpoint, const LeasePosition& record) {
+  return ReachOf(checkpoint) >= ReachOf(record) ||
+         (checkpoint.counter == record.counter &&
+          CoversWholeRecord(checkpoint));
+}
+
 bool IsOwner(const GroupUser& user, const GroupOwners& owners) {
   return std::ranges::any_of(owners, [&user](const GroupUser& owner) {
     return owner.name == user.name &&
@@ -63,6 +75,7 @@ ConsumerGroup ConsumerGroup::WithoutPending() const {
     kept.checkpoint = lease.checkpoint;
     kept.owner_switches = lease.owner_switches;
     kept.bytes_per_second = lease.bytes_per_second;
+    kept.skips = lease.skips;
   }
   return copy;
 }

@@ -55,8 +55,15 @@ struct LeasePosition {
   friend bool operator==(const LeasePosition&, const LeasePosition&) = default;
 };
 
+// It is after those of all user records of an aggregated record.
+inline constexpr uint64_t kWholeRecordSubSequence = 1U << 20U;
+
 // A checkpoint that covers all records before `next`, and no others.
 LeasePosition CheckpointBefore(Counter next);
+// Whether it is a sequence number that covers every user record of its counter.
+bool CoversWholeRecord(const LeasePosition& position);
+// Whether a group at `checkpoint` has processed all of that record.
+bool HasPassed(const LeasePosition& checkpoint, const LeasePosition& record);
 
 struct PendingCheckpoint {
   LeasePosition position;
@@ -76,6 +83,9 @@ struct Lease {
   std::optional<PendingCheckpoint> pending;
   uint32_t owner_switches = 0;  // Since the last checkpoint.
   uint64_t bytes_per_second = 0;
+  // The records after the checkpoint that the group leaves out. A sub-sequence
+  // of kWholeRecordSubSequence stands for all of an aggregated record.
+  std::vector<LeasePosition> skips = {};
 
   friend bool operator==(const Lease&, const Lease&) = default;
 };
@@ -93,6 +103,14 @@ using GroupOwners = std::vector<GroupUser>;
 
 bool IsOwner(const GroupUser& user, const GroupOwners& owners);
 
+// A worker's program makes no progress.
+struct WorkerStall {
+  int64_t stalled_ms = 0;  // 0: it is not stalled.
+  ShardIndex shard;
+
+  friend bool operator==(const WorkerStall&, const WorkerStall&) = default;
+};
+
 struct Worker {
   std::string name;
   uint64_t heartbeats = 0;  // Heard.
@@ -100,6 +118,10 @@ struct Worker {
   // False if it joined without authentication or below format level 5, until
   // its first heartbeat that has a user.
   bool has_user = false;
+  // These are 0 unless it uses Consume at format level 5 or above.
+  uint64_t instance = 0;
+  uint64_t call = 0;  // The newest one. Earlier calls can change nothing.
+  WorkerStall stall = {};
 
   friend bool operator==(const Worker&, const Worker&) = default;
 };

@@ -8,6 +8,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "storage/base/errors.h"
+#include "storage/base/shard_id.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
 #include "storage/consumer_groups/consumer_group_rows.h"
@@ -113,6 +114,43 @@ const Lease* FindHeld(const Found& found, WorkerNumber worker,
   const bool holds = lease != nullptr && worker != 0 &&
                      lease->owner == worker && lease->counter == held.counter();
   return holds ? lease : nullptr;
+}
+
+// --- calls ---
+
+bool KnowsCalls(const ConsumerGroupsState& state) {
+  return state.catalog.format_level() >= kConsumeFormatLevel;
+}
+
+// Find for a command that a worker's call has sent.
+template <typename Command>
+absl::StatusOr<Found> FindForCall(const ConsumerGroupsState& state,
+                                  const Command& command) {
+  ASSIGN_OR_RETURN(Found found, Find(state, command.group()));
+  const auto worker = found.group.workers.find(command.worker());
+  if (KnowsCalls(state) && command.call() != 0 &&
+      worker != found.group.workers.end() &&
+      worker->second.call > command.call())
+    return CallIsSuperseded();
+  return found;
+}
+
+// The worker as this entry has left it so far. Null if there is none.
+const Worker* FindWorker(const ConsumerGroup& group,
+                         const ConsumerGroupChange* change,
+                         WorkerNumber number) {
+  if (change != nullptr) {
+    const auto changed = change->workers.find(number);
+    if (changed != change->workers.end() && changed->second.has_value())
+      return &*changed->second;
+  }
+  const auto worker = group.workers.find(number);
+  return worker == group.workers.end() ? nullptr : &worker->second;
+}
+
+bool IsOfOlderCall(const v1::Heartbeat& heartbeat, const Worker& worker) {
+  if (heartbeat.begins_call()) return heartbeat.call() <= worker.call;
+  return heartbeat.call() != 0 && heartbeat.call() < worker.call;
 }
 
 // --- owners ---
@@ -233,6 +271,16 @@ void RemoveWorker(WorkerNumber worker, WorkerNumber heir, LogIndex index,
   }
 }
 
+std::string JoinReplyOf(const Found& found, WorkerNumber worker) {
+  v1::JoinGroupReply reply;
+  reply.set_group(found.change.id.number);
+  reply.set_worker(worker);
+  EncodeSettings(found.change.made.has_value() ? found.change.made->settings
+                                               : found.group.settings,
+                 reply.mutable_settings());
+  return reply.SerializeAsString();
+}
+
 ConsumerGroupsDecision Join(const ConsumerGroupsState& state,
                             const v1::JoinGroupCommand& command) {
   if (absl::Status checked = CheckJoin(state, command); !checked.ok()) {
@@ -250,12 +298,15 @@ ConsumerGroupsDecision Join(const ConsumerGroupsState& state,
     absl::Status claimed = ClaimGroup(*user, command.owners_only(), &found);
     if (!claimed.ok()) return RefuseConsumerGroups(std::move(claimed));
   }
+  const uint64_t instance = KnowsCalls(state) ? command.instance() : 0;
   size_t others = 0;
   for (const auto& [number, other] : found.group.workers) {
-    if (other.name == command.worker_name()) {
-      RemoveWorker(number, worker, state.index, &found);
-    } else {
+    if (other.name != command.worker_name()) {
       ++others;
+    } else if (instance != 0 && other.instance == instance) {
+      return {absl::OkStatus(), JoinReplyOf(found, number), {}};
+    } else {
+      RemoveWorker(number, worker, state.index, &found);
     }
   }
   if (command.workers_max() > 0 && others >= command.workers_max()) {
@@ -265,15 +316,11 @@ ConsumerGroupsDecision Join(const ConsumerGroupsState& state,
                      "': it has reached its worker limit of ",
                      command.workers_max(), "; stop another worker first")));
   }
-  found.change.workers[worker] =
-      Worker{.name = command.worker_name(), .has_user = user.has_value()};
-  v1::JoinGroupReply reply;
-  reply.set_group(found.change.id.number);
-  reply.set_worker(worker);
-  EncodeSettings(is_new ? found.change.made->settings : found.group.settings,
-                 reply.mutable_settings());
-  return {
-      absl::OkStatus(), reply.SerializeAsString(), {std::move(found.change)}};
+  found.change.workers[worker] = Worker{.name = command.worker_name(),
+                                        .has_user = user.has_value(),
+                                        .instance = instance};
+  std::string reply = JoinReplyOf(found, worker);
+  return {absl::OkStatus(), std::move(reply), {std::move(found.change)}};
 }
 
 ConsumerGroupsDecision Hear(const ConsumerGroupsState& state,
@@ -284,8 +331,16 @@ ConsumerGroupsDecision Hear(const ConsumerGroupsState& state,
     const ConsumerGroupId id{StreamId(heartbeat.group().stream_id()),
                              heartbeat.group().group()};
     const auto group = state.groups.find(id);
-    const bool known = group != state.groups.end() &&
-                       group->second.workers.contains(heartbeat.worker());
+    const auto changed = changes.find(id);
+    const Worker* const latest =
+        group == state.groups.end()
+            ? nullptr
+            : FindWorker(group->second,
+                         changed == changes.end() ? nullptr : &changed->second,
+                         heartbeat.worker());
+    const bool known =
+        latest != nullptr &&
+        !(KnowsCalls(state) && IsOfOlderCall(heartbeat, *latest));
     reply.add_known(known);
     if (!known) continue;
     ConsumerGroupChange& change =
@@ -295,6 +350,11 @@ ConsumerGroupsDecision Hear(const ConsumerGroupsState& state,
     Worker heard = group->second.workers.at(heartbeat.worker());
     ++heard.heartbeats;
     heard.draining = heartbeat.draining();
+    if (KnowsCalls(state)) {
+      heard.call = std::max(latest->call, heartbeat.call());
+      heard.stall = {heartbeat.stalled_ms(),
+                     ShardIndex(heartbeat.stalled_shard())};
+    }
     const std::optional<GroupUser> user = UserOf(state, heartbeat);
     if (!heard.has_user && user.has_value())
       heard.has_user = AddOwner(*user, group->second, &change);
@@ -320,7 +380,7 @@ ConsumerGroupsDecision Hear(const ConsumerGroupsState& state,
 
 ConsumerGroupsDecision Remove(const ConsumerGroupsState& state,
                               const v1::RemoveWorkerCommand& command) {
-  absl::StatusOr<Found> found = Find(state, command.group());
+  absl::StatusOr<Found> found = FindForCall(state, command);
   if (!found.ok()) return RefuseConsumerGroups(found.status());
   const auto worker = found->group.workers.find(command.worker());
   if (worker == found->group.workers.end()) return {};
@@ -358,7 +418,7 @@ ConsumerGroupsDecision Assign(const ConsumerGroupsState& state,
 
 ConsumerGroupsDecision Release(const ConsumerGroupsState& state,
                                const v1::ReleaseLeasesCommand& command) {
-  absl::StatusOr<Found> found = Find(state, command.group());
+  absl::StatusOr<Found> found = FindForCall(state, command);
   if (!found.ok()) return RefuseConsumerGroups(found.status());
   Outcomes reply;
   for (const v1::HeldLease& held : command.leases()) {
@@ -428,6 +488,9 @@ Outcomes::Outcome CheckpointOne(const ConsumerGroupsState& state,
   moved.checkpoint = *position;
   moved.pending.reset();
   moved.owner_switches = 0;
+  std::erase_if(moved.skips, [&position](const LeasePosition& skip) {
+    return HasPassed(*position, skip);
+  });
   if (position->at_end()) Give(0, state.index, &moved);
   found->change.leases[shard] = std::move(moved);
   if (position->at_end() && stream != nullptr) {
@@ -438,7 +501,7 @@ Outcomes::Outcome CheckpointOne(const ConsumerGroupsState& state,
 
 ConsumerGroupsDecision Checkpoint(const ConsumerGroupsState& state,
                                   const v1::CheckpointCommand& command) {
-  absl::StatusOr<Found> found = Find(state, command.group());
+  absl::StatusOr<Found> found = FindForCall(state, command);
   if (!found.ok()) return RefuseConsumerGroups(found.status());
   size_t pending_bytes = HasPending(command) ? PendingBytes(found->group) : 0;
   Outcomes reply;
@@ -505,6 +568,48 @@ ConsumerGroupsDecision ResetOneLease(const ConsumerGroupsState& state,
   return decision;
 }
 
+absl::Status AddSkip(const v1::SkipRecordCommand& command, LogIndex index,
+                     Found* found) {
+  const ShardIndex shard(command.shard());
+  const auto reject = [&](ErrorReason reason, absl::string_view why) {
+    return MakeError(
+        reason,
+        absl::StrCat("cannot skip the record in ", ShardIdToString(shard),
+                     " for consumer group '", found->group.name, "': ", why));
+  };
+  const Lease* const lease = FindLease(*found, shard);
+  if (lease == nullptr) {
+    return reject(ErrorReason::kInvalidArgument,
+                  "the group has not finished the shard's parents");
+  }
+  const std::optional<LeasePosition> record = ParsePosition(command.record());
+  if (!record.has_value() || HasPassed(lease->checkpoint, *record)) {
+    return reject(ErrorReason::kInvalidArgument,
+                  "the group has already processed it");
+  }
+  if (std::ranges::count(lease->skips, *record) > 0) return absl::OkStatus();
+  if (lease->skips.size() >= kLeaseSkipsMax) {
+    return reject(ErrorReason::kLimitExceeded,
+                  absl::StrCat("the shard has reached its limit of ",
+                               kLeaseSkipsMax, " records to skip"));
+  }
+  Lease changed = *lease;
+  changed.skips.push_back(*record);
+  // The owner takes that for a new lease, and starts at the checkpoint again.
+  changed.counter = index;
+  found->change.leases[shard] = std::move(changed);
+  return absl::OkStatus();
+}
+
+ConsumerGroupsDecision SkipRecord(const ConsumerGroupsState& state,
+                                  const v1::SkipRecordCommand& command) {
+  absl::StatusOr<Found> found = Find(state, command.group());
+  if (!found.ok()) return RefuseConsumerGroups(found.status());
+  absl::Status added = AddSkip(command, state.index, &*found);
+  if (!added.ok()) return RefuseConsumerGroups(std::move(added));
+  return Decide(std::move(found->change));
+}
+
 ConsumerGroupsDecision Delete(const ConsumerGroupsState& state,
                               const v1::DeleteGroupCommand& command) {
   absl::StatusOr<Found> found = Find(state, command.group());
@@ -517,6 +622,12 @@ ConsumerGroupsDecision Delete(const ConsumerGroupsState& state,
 }
 
 }  // namespace
+
+absl::Status CallIsSuperseded() {
+  return MakeError(
+      ErrorReason::kWorkerExpired,
+      "the worker has opened a newer call, which replaces this one");
+}
 
 std::vector<ConsumerGroupChange> RemoveConsumerGroupsOf(
     const ConsumerGroups& groups, StreamId stream) {
@@ -559,6 +670,7 @@ std::vector<ConsumerGroupChange> RestoreConsumerGroups(
       Lease& restored = change.leases[shard].emplace();
       restored.counter = index;
       restored.checkpoint = lease.checkpoint;
+      restored.skips = lease.skips;
     }
     changes.push_back(std::move(change));
   }
@@ -584,6 +696,8 @@ ConsumerGroupsDecision DecideConsumerGroups(const ConsumerGroupsState& state,
       return Reset(state, command.reset_group());
     case v1::GroupCommand::kResetLease:
       return ResetOneLease(state, command.reset_lease());
+    case v1::GroupCommand::kSkipRecord:
+      return SkipRecord(state, command.skip_record());
     case v1::GroupCommand::kDeleteGroup:
       return Delete(state, command.delete_group());
     case v1::GroupCommand::COMMAND_NOT_SET:

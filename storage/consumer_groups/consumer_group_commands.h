@@ -23,6 +23,13 @@ inline constexpr size_t kWorkerNameBytesMax = 256;
 inline constexpr size_t kGroupOwnersMax = 100;
 // From this format level on, consumer groups have owners.
 inline constexpr uint32_t kGroupOwnerFormatLevel = 5;
+// From this level on, workers have instances, calls and stalls, and leases have
+// skips.
+inline constexpr uint32_t kConsumeFormatLevel = 5;
+inline constexpr size_t kLeaseSkipsMax = 100;
+
+// The error for a command of a worker that has opened a newer call.
+absl::Status CallIsSuperseded();
 inline constexpr size_t kPendingStateBytesMax = 64u << 10;
 // For all of a group's leases together.
 inline constexpr size_t kPendingStatesBytesMax = 16u << 20;

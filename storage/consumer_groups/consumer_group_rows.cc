@@ -58,10 +58,20 @@ std::string Encode(const Worker& worker) {
   row.set_heartbeats(worker.heartbeats);
   row.set_draining(worker.draining);
   row.set_has_user(worker.has_user);
+  row.set_instance(worker.instance);
+  row.set_call(worker.call);
+  row.set_stalled_ms(worker.stall.stalled_ms);
+  row.set_stalled_shard(worker.stall.shard.value());
   return row.SerializeAsString();
 }
 absl::StatusOr<Worker> Decode(const v1::WorkerRow& row) {
-  return Worker{row.name(), row.heartbeats(), row.draining(), row.has_user()};
+  return Worker{row.name(),
+                row.heartbeats(),
+                row.draining(),
+                row.has_user(),
+                row.instance(),
+                row.call(),
+                {row.stalled_ms(), ShardIndex(row.stalled_shard())}};
 }
 
 std::string Encode(const Lease& lease) {
@@ -76,6 +86,8 @@ std::string Encode(const Lease& lease) {
   }
   row.set_owner_switches(lease.owner_switches);
   row.set_bytes_per_second(lease.bytes_per_second);
+  for (const LeasePosition& skip : lease.skips)
+    EncodePosition(skip, row.add_skips());
   return row.SerializeAsString();
 }
 absl::StatusOr<Lease> Decode(const v1::LeaseRow& row) {
@@ -92,6 +104,11 @@ absl::StatusOr<Lease> Decode(const v1::LeaseRow& row) {
   }
   lease.owner_switches = row.owner_switches();
   lease.bytes_per_second = row.bytes_per_second();
+  for (const v1::LeasePosition& message : row.skips()) {
+    const auto skip = ParsePosition(message);
+    if (!skip.has_value()) return Malformed();
+    lease.skips.push_back(*skip);
+  }
   return lease;
 }
 

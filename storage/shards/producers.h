@@ -14,6 +14,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -121,6 +122,9 @@ class Producers {
     // The shares of Memory that may stay. They are below 1 if it is short.
     double active_share = 1;
     double summary_share = 1;
+    // A stream's resumable producers that have put since this Unix time do not
+    // expire by their age. Null: all do.
+    std::function<int64_t(StreamId)> kept_since_ms = nullptr;
   };
   // The sweeps that are due, as many as one entry should have.
   // It leaves out the shards whose producers are being handed over.
@@ -202,8 +206,10 @@ class Producers {
                               Sweep* sweep);
   static bool PlanForgetting(const Shard& shard, const SweepRules& rules,
                              Sweep* sweep);
-  // The time before which the idle producers of that kind are forgotten.
+  // The time before which the idle producers of that kind are forgotten:
+  // `horizon_ms`, or later if the shard is crowded.
   static int64_t ForgettingHorizonMs(const Shard& shard, ArchiveKind kind,
+                                     int64_t horizon_ms,
                                      const SweepRules& rules);
 
   absl::flat_hash_map<ShardKey, Shard> shards_;

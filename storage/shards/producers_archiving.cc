@@ -246,9 +246,8 @@ size_t Producers::PlanArchiving(const Shard& shard, const SweepRules& rules,
 }
 
 int64_t Producers::ForgettingHorizonMs(const Shard& shard, ArchiveKind kind,
+                                       int64_t horizon_ms,
                                        const SweepRules& rules) {
-  int64_t horizon_ms =
-      rules.now.HorizonMs(absl::Milliseconds(kProducerIdleMaxMs));
   if (shard.archive_bytes <= kShardArchiveBytes && rules.summary_share >= 1)
     return horizon_ms;
   std::vector<const ArchiveSummary*> idle;
@@ -283,10 +282,16 @@ bool Producers::PlanForgetting(const Shard& shard, const SweepRules& rules,
                                Sweep* sweep) {
   sweep->forgets_released_before_ms =
       rules.now.HorizonMs(absl::Milliseconds(kProducerIdleMinMs));
+  const int64_t expired_ms =
+      rules.now.HorizonMs(absl::Milliseconds(kProducerIdleMaxMs));
+  int64_t unneeded_ms = expired_ms;
+  if (rules.kept_since_ms != nullptr && !shard.archives.empty())
+    unneeded_ms =
+        std::min(expired_ms, rules.kept_since_ms(sweep->shard.stream));
   sweep->forgets_idle_before_ms =
-      ForgettingHorizonMs(shard, ArchiveKind::kResumable, rules);
+      ForgettingHorizonMs(shard, ArchiveKind::kResumable, unneeded_ms, rules);
   sweep->forgets_transient_before_ms =
-      ForgettingHorizonMs(shard, ArchiveKind::kTransient, rules);
+      ForgettingHorizonMs(shard, ArchiveKind::kTransient, expired_ms, rules);
   return std::ranges::any_of(shard.archives, [sweep](const auto& archive) {
     return sweep->Forgets(archive.second);
   });

@@ -206,6 +206,7 @@ absl::StatusOr<RecoveredState> OpenState(const std::string& directory,
   CHECK(options.group_count >= 2, "a cluster has at least one data group");
   CHECK(options.group_count <= kGroupCountMax, "too many replication groups");
   StoreOptions store_options;
+  store_options.reserves_space = options.reserves_space;
   // RocksDB's own limit stands above ours: it acts only when whoever should
   // call Flush() does not.
   store_options.write_buffer_bytes = options.memtable_bytes_max / 4 * 3;

@@ -31,6 +31,7 @@ struct StateMachineOptions {
   uint64_t memtable_bytes_max = 256u << 20;
   uint64_t cache_bytes = 64u << 20;
   bool compresses = true;                            // The same.
+  bool reserves_space = true;                        // The same.
   bool opens_corrupt_files = false;                  // The same.
   std::shared_ptr<FolderLimit> folder_limit;         // The same.
   std::shared_ptr<rocksdb::FileSystem> file_system;  // The same.

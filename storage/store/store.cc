@@ -205,16 +205,17 @@ absl::Status Store::OpenDatabase(const StoreOptions& options) {
   cache_bytes_ = options.cache_bytes;
   table_factory_ = MakeTableFactory(options);
   filters_ = std::make_shared<DeadBlockFilters>();
-  files_ =
-      std::make_shared<StoreFiles>(directory_, options.folder_limit,
-                                   options.stop_opening, options.file_system);
+  files_ = std::make_shared<StoreFiles>(
+      directory_, options.folder_limit, options.stop_opening,
+      options.file_system, options.reserves_space);
   std::shared_ptr<rocksdb::Env> env =
       rocksdb::NewCompositeEnv(WithoutOptionsFiles(files_));
   rocksdb::DBOptions db_options =
       DatabaseOptions(env.get(), options.file_system == nullptr &&
                                      CanWriteDirectly(directory_));
   // What a compaction may come to write is not taken ahead of it.
-  db_options.allow_fallocate = options.folder_limit == nullptr;
+  db_options.allow_fallocate =
+      options.reserves_space && options.folder_limit == nullptr;
   db_options.paranoid_checks = !options.opens_corrupt_files;
   flush_watch_ = std::make_shared<FlushWatch>();
   db_options.listeners.push_back(flush_watch_);

@@ -59,6 +59,8 @@ struct StoreOptions {
   uint64_t cache_bytes = 64u << 20;
   // Whether the files of time partitions are compressed with zstd.
   bool compresses = true;
+  // Whether it sets disk space aside, so that it can work on a full disk.
+  bool reserves_space = true;
   // For a salvage: a table file that cannot be opened fails only its readers.
   bool opens_corrupt_files = false;
   // What the store's files must fit in beside others. Null: the disk.

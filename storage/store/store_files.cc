@@ -138,13 +138,14 @@ class StoreFiles::WaitingFile final
 StoreFiles::StoreFiles(const std::string& directory,
                        std::shared_ptr<FolderLimit> limit,
                        std::function<bool()> stop_opening,
-                       const std::shared_ptr<rocksdb::FileSystem>& simulated)
+                       const std::shared_ptr<rocksdb::FileSystem>& simulated,
+                       bool has_reserve)
     : FileSystemWrapper(simulated != nullptr ? simulated
                                              : rocksdb::FileSystem::Default()),
       directory_(directory),
       is_simulated_(simulated != nullptr),
       limit_(std::move(limit)),
-      reserve_(is_simulated_ ? "" : directory + "/reserve"),
+      reserve_(is_simulated_ || !has_reserve ? "" : directory + "/reserve"),
       stop_opening_(std::move(stop_opening)) {}
 
 uint64_t StoreFiles::FreeBytes() const {

@@ -36,7 +36,8 @@ class StoreFiles final : public rocksdb::FileSystemWrapper {
   // `simulated` (may be null) replaces the real disk, and has no reserve.
   StoreFiles(const std::string& directory, std::shared_ptr<FolderLimit> limit,
              std::function<bool()> stop_opening,
-             const std::shared_ptr<rocksdb::FileSystem>& simulated = nullptr);
+             const std::shared_ptr<rocksdb::FileSystem>& simulated = nullptr,
+             bool has_reserve = true);
 
   // True while a write waits.
   bool waits_for_space() const { return waiting_.load() > 0; }

@@ -8,9 +8,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "client/error.h"
-#include "client/internal/batch/event_filter.h"
 #include "proto/common/check.h"
+#include "proto/common/filters/event_filter.h"
 #include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 
@@ -105,14 +104,12 @@ void Check(const std::string& pattern, const std::string& data) {
   const auto filter = EventFilter::Parse({pattern});
   if (!filter.ok()) {
     CHECK(absl::IsInvalidArgument(filter.status()));
-    CHECK(Reason(filter.status()) == "InvalidArgumentException");
     CHECK(!filter.status().message().empty());
     return;
   }
-  UserRecord record;
-  record.position = {std::string(56, '7'), 0};
-  record.partition_key = data.substr(0, 8);
-  record.data = data;
+  const std::string number(56, '7');
+  const FilteredRecord record{absl::string_view(data).substr(0, 8), number, 0,
+                              absl::UnixEpoch(), data};
   const bool matches = filter->Matches(record);
   CHECK(filter->Matches(record) == matches);
   const std::vector<std::string> twice = {pattern, pattern};

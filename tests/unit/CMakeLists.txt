@@ -32,7 +32,8 @@ trireme_unit_test(front_end_test
   server/base/http/* server/operations/*
   LIBRARIES trireme_http_clients trireme_cli trireme_free_ports)
 trireme_unit_test(storage_test proto/* storage/*
-  LIBRARIES trireme_backup trireme_crypto trireme_fault_disk trireme_processes
+  LIBRARIES trireme_backup trireme_crypto trireme_fault_disk trireme_filters
+            trireme_processes
             trireme_text)
 trireme_link_first(storage_test trireme_formats trireme_storage trireme_fault_disk)
 trireme_unit_test(replication_test replication/*

@@ -14,8 +14,8 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "client/client_class.h"
-#include "client/internal/batch/event_filter.h"
 #include "client/status_macros.h"
+#include "proto/common/filters/event_filter.h"
 #include "proto/common/text/closest_word.h"
 #include "proto/common/text/time_text.h"
 #include "proto/common/text/utf8.h"
@@ -226,7 +226,7 @@ absl::Status ReadFilters(const Setting& criteria, BatchOptions& to) {
     if (!pattern.given()) return filter.Rejected("it must have a Pattern");
     CLIENT_RETURN_IF_ERROR(pattern.Read(&to.filters.emplace_back()));
   }
-  const absl::Status parsed = client::EventFilter::Parse(to.filters).status();
+  const absl::Status parsed = EventFilter::Parse(to.filters).status();
   return parsed.ok() ? parsed : criteria.Named(parsed);
 }
 

@@ -12,8 +12,8 @@
 #include "absl/time/clock.h"
 #include "client/cli/session/commands.h"
 #include "client/cli/session/text_option.h"
-#include "client/internal/batch/event_filter.h"
 #include "client/status_macros.h"
+#include "proto/common/filters/event_filter.h"
 
 namespace trireme::cli {
 namespace {
@@ -195,7 +195,7 @@ absl::StatusOr<EventSourceMapping> MappingOf(const FunctionFlags& flags) {
     mapping.on_failure = *destination;
   }
   // The mapping's own values have been checked, so these errors are of flags.
-  const auto filter = client::EventFilter::Parse(mapping.batches.filters);
+  const auto filter = EventFilter::Parse(mapping.batches.filters);
   if (!filter.ok()) return BadFlag("--filter", filter.status());
   const absl::Status valid = client::Validate(mapping.batches);
   if (!valid.ok()) return BadFlag("--tumbling-window", valid);

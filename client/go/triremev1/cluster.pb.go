@@ -1814,8 +1814,10 @@ type GetClusterStatusResponse struct {
 	Problems *ProblemList `protobuf:"bytes,14,opt,name=problems,proto3" json:"problems,omitempty"`
 	// The streams that have a data key which no master key protects.
 	UnprotectedStreams []string `protobuf:"bytes,15,rep,name=unprotected_streams,json=unprotectedStreams,proto3" json:"unprotected_streams,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// Up to 100 workers of consumer groups that make no progress, longest first.
+	StalledWorkers []*StalledWorker `protobuf:"bytes,16,rep,name=stalled_workers,json=stalledWorkers,proto3" json:"stalled_workers,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *GetClusterStatusResponse) Reset() {
@@ -1953,6 +1955,95 @@ func (x *GetClusterStatusResponse) GetUnprotectedStreams() []string {
 	return nil
 }
 
+func (x *GetClusterStatusResponse) GetStalledWorkers() []*StalledWorker {
+	if x != nil {
+		return x.StalledWorkers
+	}
+	return nil
+}
+
+// A [stalled](docs/guides/consumer-groups.md#stalled-workers) worker.
+type StalledWorker struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The stream's name.
+	StreamName string `protobuf:"bytes,1,opt,name=stream_name,json=streamName,proto3" json:"stream_name,omitempty"`
+	// The consumer group's name.
+	GroupName string `protobuf:"bytes,2,opt,name=group_name,json=groupName,proto3" json:"group_name,omitempty"`
+	// The worker's ID.
+	WorkerId string `protobuf:"bytes,3,opt,name=worker_id,json=workerId,proto3" json:"worker_id,omitempty"`
+	// The shard on which it has been stalled longest.
+	ShardId string `protobuf:"bytes,4,opt,name=shard_id,json=shardId,proto3" json:"shard_id,omitempty"`
+	// For how long, as of its last heartbeat.
+	StalledMs     int64 `protobuf:"varint,5,opt,name=stalled_ms,json=stalledMs,proto3" json:"stalled_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StalledWorker) Reset() {
+	*x = StalledWorker{}
+	mi := &file_trireme_v1_cluster_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StalledWorker) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StalledWorker) ProtoMessage() {}
+
+func (x *StalledWorker) ProtoReflect() protoreflect.Message {
+	mi := &file_trireme_v1_cluster_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StalledWorker.ProtoReflect.Descriptor instead.
+func (*StalledWorker) Descriptor() ([]byte, []int) {
+	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *StalledWorker) GetStreamName() string {
+	if x != nil {
+		return x.StreamName
+	}
+	return ""
+}
+
+func (x *StalledWorker) GetGroupName() string {
+	if x != nil {
+		return x.GroupName
+	}
+	return ""
+}
+
+func (x *StalledWorker) GetWorkerId() string {
+	if x != nil {
+		return x.WorkerId
+	}
+	return ""
+}
+
+func (x *StalledWorker) GetShardId() string {
+	if x != nil {
+		return x.ShardId
+	}
+	return ""
+}
+
+func (x *StalledWorker) GetStalledMs() int64 {
+	if x != nil {
+		return x.StalledMs
+	}
+	return 0
+}
+
 // The cluster's [problems](docs/operate/monitoring.md#problems).
 type ProblemList struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1964,7 +2055,7 @@ type ProblemList struct {
 
 func (x *ProblemList) Reset() {
 	*x = ProblemList{}
-	mi := &file_trireme_v1_cluster_proto_msgTypes[32]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1976,7 +2067,7 @@ func (x *ProblemList) String() string {
 func (*ProblemList) ProtoMessage() {}
 
 func (x *ProblemList) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_cluster_proto_msgTypes[32]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1989,7 +2080,7 @@ func (x *ProblemList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProblemList.ProtoReflect.Descriptor instead.
 func (*ProblemList) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{32}
+	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ProblemList) GetItems() []*Problem {
@@ -2019,7 +2110,7 @@ type Problem struct {
 
 func (x *Problem) Reset() {
 	*x = Problem{}
-	mi := &file_trireme_v1_cluster_proto_msgTypes[33]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2031,7 +2122,7 @@ func (x *Problem) String() string {
 func (*Problem) ProtoMessage() {}
 
 func (x *Problem) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_cluster_proto_msgTypes[33]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2044,7 +2135,7 @@ func (x *Problem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Problem.ProtoReflect.Descriptor instead.
 func (*Problem) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{33}
+	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Problem) GetKind() string {
@@ -2095,7 +2186,7 @@ type LastBackup struct {
 
 func (x *LastBackup) Reset() {
 	*x = LastBackup{}
-	mi := &file_trireme_v1_cluster_proto_msgTypes[34]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2107,7 +2198,7 @@ func (x *LastBackup) String() string {
 func (*LastBackup) ProtoMessage() {}
 
 func (x *LastBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_cluster_proto_msgTypes[34]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2120,7 +2211,7 @@ func (x *LastBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LastBackup.ProtoReflect.Descriptor instead.
 func (*LastBackup) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{34}
+	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *LastBackup) GetRunName() string {
@@ -2148,7 +2239,7 @@ type MasterKeyIds struct {
 
 func (x *MasterKeyIds) Reset() {
 	*x = MasterKeyIds{}
-	mi := &file_trireme_v1_cluster_proto_msgTypes[35]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2160,7 +2251,7 @@ func (x *MasterKeyIds) String() string {
 func (*MasterKeyIds) ProtoMessage() {}
 
 func (x *MasterKeyIds) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_cluster_proto_msgTypes[35]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2173,7 +2264,7 @@ func (x *MasterKeyIds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterKeyIds.ProtoReflect.Descriptor instead.
 func (*MasterKeyIds) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{35}
+	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *MasterKeyIds) GetIds() []string {
@@ -2206,7 +2297,7 @@ type CellStatus struct {
 
 func (x *CellStatus) Reset() {
 	*x = CellStatus{}
-	mi := &file_trireme_v1_cluster_proto_msgTypes[36]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2218,7 +2309,7 @@ func (x *CellStatus) String() string {
 func (*CellStatus) ProtoMessage() {}
 
 func (x *CellStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_cluster_proto_msgTypes[36]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2231,7 +2322,7 @@ func (x *CellStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CellStatus.ProtoReflect.Descriptor instead.
 func (*CellStatus) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{36}
+	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CellStatus) GetCell() uint32 {
@@ -2291,7 +2382,7 @@ type WaitingNodeStatus struct {
 
 func (x *WaitingNodeStatus) Reset() {
 	*x = WaitingNodeStatus{}
-	mi := &file_trireme_v1_cluster_proto_msgTypes[37]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2303,7 +2394,7 @@ func (x *WaitingNodeStatus) String() string {
 func (*WaitingNodeStatus) ProtoMessage() {}
 
 func (x *WaitingNodeStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_cluster_proto_msgTypes[37]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2316,7 +2407,7 @@ func (x *WaitingNodeStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingNodeStatus.ProtoReflect.Descriptor instead.
 func (*WaitingNodeStatus) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{37}
+	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *WaitingNodeStatus) GetNodeId() uint32 {
@@ -2394,7 +2485,7 @@ type NodeStatus struct {
 
 func (x *NodeStatus) Reset() {
 	*x = NodeStatus{}
-	mi := &file_trireme_v1_cluster_proto_msgTypes[38]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2406,7 +2497,7 @@ func (x *NodeStatus) String() string {
 func (*NodeStatus) ProtoMessage() {}
 
 func (x *NodeStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_cluster_proto_msgTypes[38]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2419,7 +2510,7 @@ func (x *NodeStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStatus.ProtoReflect.Descriptor instead.
 func (*NodeStatus) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{38}
+	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *NodeStatus) GetNodeId() uint32 {
@@ -2612,7 +2703,7 @@ type TierStatus struct {
 
 func (x *TierStatus) Reset() {
 	*x = TierStatus{}
-	mi := &file_trireme_v1_cluster_proto_msgTypes[39]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2624,7 +2715,7 @@ func (x *TierStatus) String() string {
 func (*TierStatus) ProtoMessage() {}
 
 func (x *TierStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_cluster_proto_msgTypes[39]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2637,7 +2728,7 @@ func (x *TierStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierStatus.ProtoReflect.Descriptor instead.
 func (*TierStatus) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{39}
+	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *TierStatus) GetUploadLagMs() int64 {
@@ -2695,7 +2786,7 @@ type CertificateStatus struct {
 
 func (x *CertificateStatus) Reset() {
 	*x = CertificateStatus{}
-	mi := &file_trireme_v1_cluster_proto_msgTypes[40]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2707,7 +2798,7 @@ func (x *CertificateStatus) String() string {
 func (*CertificateStatus) ProtoMessage() {}
 
 func (x *CertificateStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_cluster_proto_msgTypes[40]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2720,7 +2811,7 @@ func (x *CertificateStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CertificateStatus.ProtoReflect.Descriptor instead.
 func (*CertificateStatus) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{40}
+	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *CertificateStatus) GetName() string {
@@ -2750,7 +2841,7 @@ type UnreachablePeer struct {
 
 func (x *UnreachablePeer) Reset() {
 	*x = UnreachablePeer{}
-	mi := &file_trireme_v1_cluster_proto_msgTypes[41]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2762,7 +2853,7 @@ func (x *UnreachablePeer) String() string {
 func (*UnreachablePeer) ProtoMessage() {}
 
 func (x *UnreachablePeer) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_cluster_proto_msgTypes[41]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2775,7 +2866,7 @@ func (x *UnreachablePeer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreachablePeer.ProtoReflect.Descriptor instead.
 func (*UnreachablePeer) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{41}
+	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *UnreachablePeer) GetNodeId() uint32 {
@@ -2807,7 +2898,7 @@ type GroupStatus struct {
 
 func (x *GroupStatus) Reset() {
 	*x = GroupStatus{}
-	mi := &file_trireme_v1_cluster_proto_msgTypes[42]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2819,7 +2910,7 @@ func (x *GroupStatus) String() string {
 func (*GroupStatus) ProtoMessage() {}
 
 func (x *GroupStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_cluster_proto_msgTypes[42]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2832,7 +2923,7 @@ func (x *GroupStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupStatus.ProtoReflect.Descriptor instead.
 func (*GroupStatus) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{42}
+	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *GroupStatus) GetGroupId() uint32 {
@@ -2883,7 +2974,7 @@ type ReplicaStatus struct {
 
 func (x *ReplicaStatus) Reset() {
 	*x = ReplicaStatus{}
-	mi := &file_trireme_v1_cluster_proto_msgTypes[43]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2895,7 +2986,7 @@ func (x *ReplicaStatus) String() string {
 func (*ReplicaStatus) ProtoMessage() {}
 
 func (x *ReplicaStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_cluster_proto_msgTypes[43]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2908,7 +2999,7 @@ func (x *ReplicaStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaStatus.ProtoReflect.Descriptor instead.
 func (*ReplicaStatus) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{43}
+	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ReplicaStatus) GetNodeId() uint32 {
@@ -2946,7 +3037,7 @@ type VerifyGroupsRequest struct {
 
 func (x *VerifyGroupsRequest) Reset() {
 	*x = VerifyGroupsRequest{}
-	mi := &file_trireme_v1_cluster_proto_msgTypes[44]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2958,7 +3049,7 @@ func (x *VerifyGroupsRequest) String() string {
 func (*VerifyGroupsRequest) ProtoMessage() {}
 
 func (x *VerifyGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_cluster_proto_msgTypes[44]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2971,7 +3062,7 @@ func (x *VerifyGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyGroupsRequest.ProtoReflect.Descriptor instead.
 func (*VerifyGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{44}
+	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *VerifyGroupsRequest) GetGroupIds() []uint32 {
@@ -3002,7 +3093,7 @@ type VerifyGroupsResponse struct {
 
 func (x *VerifyGroupsResponse) Reset() {
 	*x = VerifyGroupsResponse{}
-	mi := &file_trireme_v1_cluster_proto_msgTypes[45]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3014,7 +3105,7 @@ func (x *VerifyGroupsResponse) String() string {
 func (*VerifyGroupsResponse) ProtoMessage() {}
 
 func (x *VerifyGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_cluster_proto_msgTypes[45]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3027,7 +3118,7 @@ func (x *VerifyGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyGroupsResponse.ProtoReflect.Descriptor instead.
 func (*VerifyGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{45}
+	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *VerifyGroupsResponse) GetNews() isVerifyGroupsResponse_News {
@@ -3106,7 +3197,7 @@ type VerifyProgress struct {
 
 func (x *VerifyProgress) Reset() {
 	*x = VerifyProgress{}
-	mi := &file_trireme_v1_cluster_proto_msgTypes[46]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3118,7 +3209,7 @@ func (x *VerifyProgress) String() string {
 func (*VerifyProgress) ProtoMessage() {}
 
 func (x *VerifyProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_cluster_proto_msgTypes[46]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3131,7 +3222,7 @@ func (x *VerifyProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyProgress.ProtoReflect.Descriptor instead.
 func (*VerifyProgress) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{46}
+	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *VerifyProgress) GetGroupId() uint32 {
@@ -3189,7 +3280,7 @@ type GroupVerification struct {
 
 func (x *GroupVerification) Reset() {
 	*x = GroupVerification{}
-	mi := &file_trireme_v1_cluster_proto_msgTypes[47]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3201,7 +3292,7 @@ func (x *GroupVerification) String() string {
 func (*GroupVerification) ProtoMessage() {}
 
 func (x *GroupVerification) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_cluster_proto_msgTypes[47]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3214,7 +3305,7 @@ func (x *GroupVerification) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupVerification.ProtoReflect.Descriptor instead.
 func (*GroupVerification) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{47}
+	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *GroupVerification) GetGroupId() uint32 {
@@ -3299,7 +3390,7 @@ type StateDifference struct {
 
 func (x *StateDifference) Reset() {
 	*x = StateDifference{}
-	mi := &file_trireme_v1_cluster_proto_msgTypes[48]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3311,7 +3402,7 @@ func (x *StateDifference) String() string {
 func (*StateDifference) ProtoMessage() {}
 
 func (x *StateDifference) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_cluster_proto_msgTypes[48]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3324,7 +3415,7 @@ func (x *StateDifference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateDifference.ProtoReflect.Descriptor instead.
 func (*StateDifference) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{48}
+	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *StateDifference) GetPart() string {
@@ -3368,7 +3459,7 @@ type RepairOutcome struct {
 
 func (x *RepairOutcome) Reset() {
 	*x = RepairOutcome{}
-	mi := &file_trireme_v1_cluster_proto_msgTypes[49]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3380,7 +3471,7 @@ func (x *RepairOutcome) String() string {
 func (*RepairOutcome) ProtoMessage() {}
 
 func (x *RepairOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_cluster_proto_msgTypes[49]
+	mi := &file_trireme_v1_cluster_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3393,7 +3484,7 @@ func (x *RepairOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairOutcome.ProtoReflect.Descriptor instead.
 func (*RepairOutcome) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{49}
+	return file_trireme_v1_cluster_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *RepairOutcome) GetNodeId() uint32 {
@@ -3518,7 +3609,7 @@ const file_trireme_v1_cluster_proto_rawDesc = "" +
 	"\rmaster_key_id\x18\x02 \x01(\tR\vmasterKeyId\x124\n" +
 	"\x16rewrapped_secret_count\x18\x03 \x01(\x04R\x14rewrappedSecretCount\"F\n" +
 	"\x17GetClusterStatusRequest\x12+\n" +
-	"\x11without_placement\x18\x01 \x01(\bR\x10withoutPlacement\"\xdc\x05\n" +
+	"\x11without_placement\x18\x01 \x01(\bR\x10withoutPlacement\"\xa0\x06\n" +
 	"\x18GetClusterStatusResponse\x12,\n" +
 	"\x05nodes\x18\x01 \x03(\v2\x16.trireme.v1.NodeStatusR\x05nodes\x12/\n" +
 	"\x06groups\x18\x02 \x03(\v2\x17.trireme.v1.GroupStatusR\x06groups\x12!\n" +
@@ -3539,7 +3630,17 @@ const file_trireme_v1_cluster_proto_rawDesc = "" +
 	"\vmaster_keys\x18\r \x01(\v2\x18.trireme.v1.MasterKeyIdsR\n" +
 	"masterKeys\x123\n" +
 	"\bproblems\x18\x0e \x01(\v2\x17.trireme.v1.ProblemListR\bproblems\x12/\n" +
-	"\x13unprotected_streams\x18\x0f \x03(\tR\x12unprotectedStreams\"8\n" +
+	"\x13unprotected_streams\x18\x0f \x03(\tR\x12unprotectedStreams\x12B\n" +
+	"\x0fstalled_workers\x18\x10 \x03(\v2\x19.trireme.v1.StalledWorkerR\x0estalledWorkers\"\xa6\x01\n" +
+	"\rStalledWorker\x12\x1f\n" +
+	"\vstream_name\x18\x01 \x01(\tR\n" +
+	"streamName\x12\x1d\n" +
+	"\n" +
+	"group_name\x18\x02 \x01(\tR\tgroupName\x12\x1b\n" +
+	"\tworker_id\x18\x03 \x01(\tR\bworkerId\x12\x19\n" +
+	"\bshard_id\x18\x04 \x01(\tR\ashardId\x12\x1d\n" +
+	"\n" +
+	"stalled_ms\x18\x05 \x01(\x03R\tstalledMs\"8\n" +
 	"\vProblemList\x12)\n" +
 	"\x05items\x18\x01 \x03(\v2\x13.trireme.v1.ProblemR\x05items\"\x80\x01\n" +
 	"\aProblem\x12\x12\n" +
@@ -3707,7 +3808,7 @@ func file_trireme_v1_cluster_proto_rawDescGZIP() []byte {
 }
 
 var file_trireme_v1_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_trireme_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
+var file_trireme_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
 var file_trireme_v1_cluster_proto_goTypes = []any{
 	(NodeHealth)(0),                  // 0: trireme.v1.NodeHealth
 	(VerificationResult)(0),          // 1: trireme.v1.VerificationResult
@@ -3743,24 +3844,25 @@ var file_trireme_v1_cluster_proto_goTypes = []any{
 	(*RewrapDataKeysResponse)(nil),   // 31: trireme.v1.RewrapDataKeysResponse
 	(*GetClusterStatusRequest)(nil),  // 32: trireme.v1.GetClusterStatusRequest
 	(*GetClusterStatusResponse)(nil), // 33: trireme.v1.GetClusterStatusResponse
-	(*ProblemList)(nil),              // 34: trireme.v1.ProblemList
-	(*Problem)(nil),                  // 35: trireme.v1.Problem
-	(*LastBackup)(nil),               // 36: trireme.v1.LastBackup
-	(*MasterKeyIds)(nil),             // 37: trireme.v1.MasterKeyIds
-	(*CellStatus)(nil),               // 38: trireme.v1.CellStatus
-	(*WaitingNodeStatus)(nil),        // 39: trireme.v1.WaitingNodeStatus
-	(*NodeStatus)(nil),               // 40: trireme.v1.NodeStatus
-	(*TierStatus)(nil),               // 41: trireme.v1.TierStatus
-	(*CertificateStatus)(nil),        // 42: trireme.v1.CertificateStatus
-	(*UnreachablePeer)(nil),          // 43: trireme.v1.UnreachablePeer
-	(*GroupStatus)(nil),              // 44: trireme.v1.GroupStatus
-	(*ReplicaStatus)(nil),            // 45: trireme.v1.ReplicaStatus
-	(*VerifyGroupsRequest)(nil),      // 46: trireme.v1.VerifyGroupsRequest
-	(*VerifyGroupsResponse)(nil),     // 47: trireme.v1.VerifyGroupsResponse
-	(*VerifyProgress)(nil),           // 48: trireme.v1.VerifyProgress
-	(*GroupVerification)(nil),        // 49: trireme.v1.GroupVerification
-	(*StateDifference)(nil),          // 50: trireme.v1.StateDifference
-	(*RepairOutcome)(nil),            // 51: trireme.v1.RepairOutcome
+	(*StalledWorker)(nil),            // 34: trireme.v1.StalledWorker
+	(*ProblemList)(nil),              // 35: trireme.v1.ProblemList
+	(*Problem)(nil),                  // 36: trireme.v1.Problem
+	(*LastBackup)(nil),               // 37: trireme.v1.LastBackup
+	(*MasterKeyIds)(nil),             // 38: trireme.v1.MasterKeyIds
+	(*CellStatus)(nil),               // 39: trireme.v1.CellStatus
+	(*WaitingNodeStatus)(nil),        // 40: trireme.v1.WaitingNodeStatus
+	(*NodeStatus)(nil),               // 41: trireme.v1.NodeStatus
+	(*TierStatus)(nil),               // 42: trireme.v1.TierStatus
+	(*CertificateStatus)(nil),        // 43: trireme.v1.CertificateStatus
+	(*UnreachablePeer)(nil),          // 44: trireme.v1.UnreachablePeer
+	(*GroupStatus)(nil),              // 45: trireme.v1.GroupStatus
+	(*ReplicaStatus)(nil),            // 46: trireme.v1.ReplicaStatus
+	(*VerifyGroupsRequest)(nil),      // 47: trireme.v1.VerifyGroupsRequest
+	(*VerifyGroupsResponse)(nil),     // 48: trireme.v1.VerifyGroupsResponse
+	(*VerifyProgress)(nil),           // 49: trireme.v1.VerifyProgress
+	(*GroupVerification)(nil),        // 50: trireme.v1.GroupVerification
+	(*StateDifference)(nil),          // 51: trireme.v1.StateDifference
+	(*RepairOutcome)(nil),            // 52: trireme.v1.RepairOutcome
 }
 var file_trireme_v1_cluster_proto_depIdxs = []int32{
 	4,  // 0: trireme.v1.BackupGroupResponse.end:type_name -> trireme.v1.GroupPosition
@@ -3770,58 +3872,59 @@ var file_trireme_v1_cluster_proto_depIdxs = []int32{
 	16, // 4: trireme.v1.BalanceGroupsRequest.placements:type_name -> trireme.v1.ShardPlacement
 	18, // 5: trireme.v1.BalanceGroupsResponse.groups:type_name -> trireme.v1.GroupLoad
 	19, // 6: trireme.v1.BalanceGroupsResponse.moved_shards:type_name -> trireme.v1.MovedShard
-	40, // 7: trireme.v1.GetClusterStatusResponse.nodes:type_name -> trireme.v1.NodeStatus
-	44, // 8: trireme.v1.GetClusterStatusResponse.groups:type_name -> trireme.v1.GroupStatus
-	39, // 9: trireme.v1.GetClusterStatusResponse.waiting_nodes:type_name -> trireme.v1.WaitingNodeStatus
-	38, // 10: trireme.v1.GetClusterStatusResponse.cells:type_name -> trireme.v1.CellStatus
+	41, // 7: trireme.v1.GetClusterStatusResponse.nodes:type_name -> trireme.v1.NodeStatus
+	45, // 8: trireme.v1.GetClusterStatusResponse.groups:type_name -> trireme.v1.GroupStatus
+	40, // 9: trireme.v1.GetClusterStatusResponse.waiting_nodes:type_name -> trireme.v1.WaitingNodeStatus
+	39, // 10: trireme.v1.GetClusterStatusResponse.cells:type_name -> trireme.v1.CellStatus
 	19, // 11: trireme.v1.GetClusterStatusResponse.moved_shards:type_name -> trireme.v1.MovedShard
-	36, // 12: trireme.v1.GetClusterStatusResponse.last_backup:type_name -> trireme.v1.LastBackup
-	37, // 13: trireme.v1.GetClusterStatusResponse.master_keys:type_name -> trireme.v1.MasterKeyIds
-	34, // 14: trireme.v1.GetClusterStatusResponse.problems:type_name -> trireme.v1.ProblemList
-	35, // 15: trireme.v1.ProblemList.items:type_name -> trireme.v1.Problem
-	0,  // 16: trireme.v1.NodeStatus.health:type_name -> trireme.v1.NodeHealth
-	43, // 17: trireme.v1.NodeStatus.unreachable_peers:type_name -> trireme.v1.UnreachablePeer
-	42, // 18: trireme.v1.NodeStatus.certificates:type_name -> trireme.v1.CertificateStatus
-	41, // 19: trireme.v1.NodeStatus.tier:type_name -> trireme.v1.TierStatus
-	45, // 20: trireme.v1.GroupStatus.replicas:type_name -> trireme.v1.ReplicaStatus
-	48, // 21: trireme.v1.VerifyGroupsResponse.progress:type_name -> trireme.v1.VerifyProgress
-	49, // 22: trireme.v1.VerifyGroupsResponse.group:type_name -> trireme.v1.GroupVerification
-	51, // 23: trireme.v1.VerifyGroupsResponse.repair:type_name -> trireme.v1.RepairOutcome
-	1,  // 24: trireme.v1.GroupVerification.result:type_name -> trireme.v1.VerificationResult
-	50, // 25: trireme.v1.GroupVerification.differences:type_name -> trireme.v1.StateDifference
-	32, // 26: trireme.v1.Cluster.GetClusterStatus:input_type -> trireme.v1.GetClusterStatusRequest
-	46, // 27: trireme.v1.Cluster.VerifyGroups:input_type -> trireme.v1.VerifyGroupsRequest
-	2,  // 28: trireme.v1.Cluster.BackupGroup:input_type -> trireme.v1.BackupGroupRequest
-	5,  // 29: trireme.v1.Cluster.RecordBackup:input_type -> trireme.v1.RecordBackupRequest
-	7,  // 30: trireme.v1.Cluster.RestoreStream:input_type -> trireme.v1.RestoreStreamRequest
-	11, // 31: trireme.v1.Cluster.ReplaceNode:input_type -> trireme.v1.ReplaceNodeRequest
-	13, // 32: trireme.v1.Cluster.DrainNode:input_type -> trireme.v1.DrainNodeRequest
-	15, // 33: trireme.v1.Cluster.BalanceGroups:input_type -> trireme.v1.BalanceGroupsRequest
-	20, // 34: trireme.v1.Cluster.AddGroups:input_type -> trireme.v1.AddGroupsRequest
-	22, // 35: trireme.v1.Cluster.AddCell:input_type -> trireme.v1.AddCellRequest
-	24, // 36: trireme.v1.Cluster.DrainCell:input_type -> trireme.v1.DrainCellRequest
-	26, // 37: trireme.v1.Cluster.RemoveCell:input_type -> trireme.v1.RemoveCellRequest
-	28, // 38: trireme.v1.Cluster.FinalizeUpgrade:input_type -> trireme.v1.FinalizeUpgradeRequest
-	30, // 39: trireme.v1.Cluster.RewrapDataKeys:input_type -> trireme.v1.RewrapDataKeysRequest
-	33, // 40: trireme.v1.Cluster.GetClusterStatus:output_type -> trireme.v1.GetClusterStatusResponse
-	47, // 41: trireme.v1.Cluster.VerifyGroups:output_type -> trireme.v1.VerifyGroupsResponse
-	3,  // 42: trireme.v1.Cluster.BackupGroup:output_type -> trireme.v1.BackupGroupResponse
-	6,  // 43: trireme.v1.Cluster.RecordBackup:output_type -> trireme.v1.RecordBackupResponse
-	8,  // 44: trireme.v1.Cluster.RestoreStream:output_type -> trireme.v1.RestoreStreamResponse
-	12, // 45: trireme.v1.Cluster.ReplaceNode:output_type -> trireme.v1.ReplaceNodeResponse
-	14, // 46: trireme.v1.Cluster.DrainNode:output_type -> trireme.v1.DrainNodeResponse
-	17, // 47: trireme.v1.Cluster.BalanceGroups:output_type -> trireme.v1.BalanceGroupsResponse
-	21, // 48: trireme.v1.Cluster.AddGroups:output_type -> trireme.v1.AddGroupsResponse
-	23, // 49: trireme.v1.Cluster.AddCell:output_type -> trireme.v1.AddCellResponse
-	25, // 50: trireme.v1.Cluster.DrainCell:output_type -> trireme.v1.DrainCellResponse
-	27, // 51: trireme.v1.Cluster.RemoveCell:output_type -> trireme.v1.RemoveCellResponse
-	29, // 52: trireme.v1.Cluster.FinalizeUpgrade:output_type -> trireme.v1.FinalizeUpgradeResponse
-	31, // 53: trireme.v1.Cluster.RewrapDataKeys:output_type -> trireme.v1.RewrapDataKeysResponse
-	40, // [40:54] is the sub-list for method output_type
-	26, // [26:40] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	37, // 12: trireme.v1.GetClusterStatusResponse.last_backup:type_name -> trireme.v1.LastBackup
+	38, // 13: trireme.v1.GetClusterStatusResponse.master_keys:type_name -> trireme.v1.MasterKeyIds
+	35, // 14: trireme.v1.GetClusterStatusResponse.problems:type_name -> trireme.v1.ProblemList
+	34, // 15: trireme.v1.GetClusterStatusResponse.stalled_workers:type_name -> trireme.v1.StalledWorker
+	36, // 16: trireme.v1.ProblemList.items:type_name -> trireme.v1.Problem
+	0,  // 17: trireme.v1.NodeStatus.health:type_name -> trireme.v1.NodeHealth
+	44, // 18: trireme.v1.NodeStatus.unreachable_peers:type_name -> trireme.v1.UnreachablePeer
+	43, // 19: trireme.v1.NodeStatus.certificates:type_name -> trireme.v1.CertificateStatus
+	42, // 20: trireme.v1.NodeStatus.tier:type_name -> trireme.v1.TierStatus
+	46, // 21: trireme.v1.GroupStatus.replicas:type_name -> trireme.v1.ReplicaStatus
+	49, // 22: trireme.v1.VerifyGroupsResponse.progress:type_name -> trireme.v1.VerifyProgress
+	50, // 23: trireme.v1.VerifyGroupsResponse.group:type_name -> trireme.v1.GroupVerification
+	52, // 24: trireme.v1.VerifyGroupsResponse.repair:type_name -> trireme.v1.RepairOutcome
+	1,  // 25: trireme.v1.GroupVerification.result:type_name -> trireme.v1.VerificationResult
+	51, // 26: trireme.v1.GroupVerification.differences:type_name -> trireme.v1.StateDifference
+	32, // 27: trireme.v1.Cluster.GetClusterStatus:input_type -> trireme.v1.GetClusterStatusRequest
+	47, // 28: trireme.v1.Cluster.VerifyGroups:input_type -> trireme.v1.VerifyGroupsRequest
+	2,  // 29: trireme.v1.Cluster.BackupGroup:input_type -> trireme.v1.BackupGroupRequest
+	5,  // 30: trireme.v1.Cluster.RecordBackup:input_type -> trireme.v1.RecordBackupRequest
+	7,  // 31: trireme.v1.Cluster.RestoreStream:input_type -> trireme.v1.RestoreStreamRequest
+	11, // 32: trireme.v1.Cluster.ReplaceNode:input_type -> trireme.v1.ReplaceNodeRequest
+	13, // 33: trireme.v1.Cluster.DrainNode:input_type -> trireme.v1.DrainNodeRequest
+	15, // 34: trireme.v1.Cluster.BalanceGroups:input_type -> trireme.v1.BalanceGroupsRequest
+	20, // 35: trireme.v1.Cluster.AddGroups:input_type -> trireme.v1.AddGroupsRequest
+	22, // 36: trireme.v1.Cluster.AddCell:input_type -> trireme.v1.AddCellRequest
+	24, // 37: trireme.v1.Cluster.DrainCell:input_type -> trireme.v1.DrainCellRequest
+	26, // 38: trireme.v1.Cluster.RemoveCell:input_type -> trireme.v1.RemoveCellRequest
+	28, // 39: trireme.v1.Cluster.FinalizeUpgrade:input_type -> trireme.v1.FinalizeUpgradeRequest
+	30, // 40: trireme.v1.Cluster.RewrapDataKeys:input_type -> trireme.v1.RewrapDataKeysRequest
+	33, // 41: trireme.v1.Cluster.GetClusterStatus:output_type -> trireme.v1.GetClusterStatusResponse
+	48, // 42: trireme.v1.Cluster.VerifyGroups:output_type -> trireme.v1.VerifyGroupsResponse
+	3,  // 43: trireme.v1.Cluster.BackupGroup:output_type -> trireme.v1.BackupGroupResponse
+	6,  // 44: trireme.v1.Cluster.RecordBackup:output_type -> trireme.v1.RecordBackupResponse
+	8,  // 45: trireme.v1.Cluster.RestoreStream:output_type -> trireme.v1.RestoreStreamResponse
+	12, // 46: trireme.v1.Cluster.ReplaceNode:output_type -> trireme.v1.ReplaceNodeResponse
+	14, // 47: trireme.v1.Cluster.DrainNode:output_type -> trireme.v1.DrainNodeResponse
+	17, // 48: trireme.v1.Cluster.BalanceGroups:output_type -> trireme.v1.BalanceGroupsResponse
+	21, // 49: trireme.v1.Cluster.AddGroups:output_type -> trireme.v1.AddGroupsResponse
+	23, // 50: trireme.v1.Cluster.AddCell:output_type -> trireme.v1.AddCellResponse
+	25, // 51: trireme.v1.Cluster.DrainCell:output_type -> trireme.v1.DrainCellResponse
+	27, // 52: trireme.v1.Cluster.RemoveCell:output_type -> trireme.v1.RemoveCellResponse
+	29, // 53: trireme.v1.Cluster.FinalizeUpgrade:output_type -> trireme.v1.FinalizeUpgradeResponse
+	31, // 54: trireme.v1.Cluster.RewrapDataKeys:output_type -> trireme.v1.RewrapDataKeysResponse
+	41, // [41:55] is the sub-list for method output_type
+	27, // [27:41] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_trireme_v1_cluster_proto_init() }
@@ -3830,9 +3933,9 @@ func file_trireme_v1_cluster_proto_init() {
 		return
 	}
 	file_trireme_v1_cluster_proto_msgTypes[6].OneofWrappers = []any{}
-	file_trireme_v1_cluster_proto_msgTypes[38].OneofWrappers = []any{}
 	file_trireme_v1_cluster_proto_msgTypes[39].OneofWrappers = []any{}
-	file_trireme_v1_cluster_proto_msgTypes[45].OneofWrappers = []any{
+	file_trireme_v1_cluster_proto_msgTypes[40].OneofWrappers = []any{}
+	file_trireme_v1_cluster_proto_msgTypes[46].OneofWrappers = []any{
 		(*VerifyGroupsResponse_Progress)(nil),
 		(*VerifyGroupsResponse_Group)(nil),
 		(*VerifyGroupsResponse_Repair)(nil),
@@ -3843,7 +3946,7 @@ func file_trireme_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_trireme_v1_cluster_proto_rawDesc), len(file_trireme_v1_cluster_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   50,
+			NumMessages:   51,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1830,8 +1830,13 @@ type WorkerDescription struct {
 	LeaseCount int32 `protobuf:"varint,2,opt,name=lease_count,json=leaseCount,proto3" json:"lease_count,omitempty"`
 	// The sum of the read rates that were reported for its leases.
 	BytesPerSecond uint64 `protobuf:"varint,3,opt,name=bytes_per_second,json=bytesPerSecond,proto3" json:"bytes_per_second,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The shard on which it is [stalled](docs/guides/consumer-groups.md#stalled-workers),
+	// if any.
+	StalledShardId string `protobuf:"bytes,4,opt,name=stalled_shard_id,json=stalledShardId,proto3" json:"stalled_shard_id,omitempty"`
+	// For how long, as of its last heartbeat.
+	StalledMs     int64 `protobuf:"varint,5,opt,name=stalled_ms,json=stalledMs,proto3" json:"stalled_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WorkerDescription) Reset() {
@@ -1881,6 +1886,20 @@ func (x *WorkerDescription) GetLeaseCount() int32 {
 func (x *WorkerDescription) GetBytesPerSecond() uint64 {
 	if x != nil {
 		return x.BytesPerSecond
+	}
+	return 0
+}
+
+func (x *WorkerDescription) GetStalledShardId() string {
+	if x != nil {
+		return x.StalledShardId
+	}
+	return ""
+}
+
+func (x *WorkerDescription) GetStalledMs() int64 {
+	if x != nil {
+		return x.StalledMs
 	}
 	return 0
 }
@@ -2324,6 +2343,142 @@ func (x *ResetConsumerGroupShardResponse) GetChildShardIds() []string {
 	return nil
 }
 
+type SkipRecordRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The stream's name.
+	StreamName string `protobuf:"bytes,1,opt,name=stream_name,json=streamName,proto3" json:"stream_name,omitempty"`
+	// The stream's ARN, instead of its name. If you give both, they must agree.
+	StreamArn string `protobuf:"bytes,2,opt,name=stream_arn,json=streamArn,proto3" json:"stream_arn,omitempty"`
+	// The stream's ID from DescribeStreamSummary, instead of its name or ARN. If
+	// you give several, they must agree.
+	StreamId string `protobuf:"bytes,3,opt,name=stream_id,json=streamId,proto3" json:"stream_id,omitempty"`
+	// The consumer group's name.
+	GroupName string `protobuf:"bytes,4,opt,name=group_name,json=groupName,proto3" json:"group_name,omitempty"`
+	// The record's sequence number, which identifies its shard.
+	SequenceNumber string `protobuf:"bytes,5,opt,name=sequence_number,json=sequenceNumber,proto3" json:"sequence_number,omitempty"`
+	// Selects one user record of an aggregated record, instead of all.
+	SubSequenceNumber *uint64 `protobuf:"varint,6,opt,name=sub_sequence_number,json=subSequenceNumber,proto3,oneof" json:"sub_sequence_number,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *SkipRecordRequest) Reset() {
+	*x = SkipRecordRequest{}
+	mi := &file_trireme_v1_consumer_groups_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SkipRecordRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SkipRecordRequest) ProtoMessage() {}
+
+func (x *SkipRecordRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_trireme_v1_consumer_groups_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SkipRecordRequest.ProtoReflect.Descriptor instead.
+func (*SkipRecordRequest) Descriptor() ([]byte, []int) {
+	return file_trireme_v1_consumer_groups_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *SkipRecordRequest) GetStreamName() string {
+	if x != nil {
+		return x.StreamName
+	}
+	return ""
+}
+
+func (x *SkipRecordRequest) GetStreamArn() string {
+	if x != nil {
+		return x.StreamArn
+	}
+	return ""
+}
+
+func (x *SkipRecordRequest) GetStreamId() string {
+	if x != nil {
+		return x.StreamId
+	}
+	return ""
+}
+
+func (x *SkipRecordRequest) GetGroupName() string {
+	if x != nil {
+		return x.GroupName
+	}
+	return ""
+}
+
+func (x *SkipRecordRequest) GetSequenceNumber() string {
+	if x != nil {
+		return x.SequenceNumber
+	}
+	return ""
+}
+
+func (x *SkipRecordRequest) GetSubSequenceNumber() uint64 {
+	if x != nil && x.SubSequenceNumber != nil {
+		return *x.SubSequenceNumber
+	}
+	return 0
+}
+
+type SkipRecordResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The record's shard.
+	ShardId       string `protobuf:"bytes,1,opt,name=shard_id,json=shardId,proto3" json:"shard_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SkipRecordResponse) Reset() {
+	*x = SkipRecordResponse{}
+	mi := &file_trireme_v1_consumer_groups_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SkipRecordResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SkipRecordResponse) ProtoMessage() {}
+
+func (x *SkipRecordResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_trireme_v1_consumer_groups_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SkipRecordResponse.ProtoReflect.Descriptor instead.
+func (*SkipRecordResponse) Descriptor() ([]byte, []int) {
+	return file_trireme_v1_consumer_groups_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *SkipRecordResponse) GetShardId() string {
+	if x != nil {
+		return x.ShardId
+	}
+	return ""
+}
+
 type DeleteConsumerGroupRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The stream's name.
@@ -2341,7 +2496,7 @@ type DeleteConsumerGroupRequest struct {
 
 func (x *DeleteConsumerGroupRequest) Reset() {
 	*x = DeleteConsumerGroupRequest{}
-	mi := &file_trireme_v1_consumer_groups_proto_msgTypes[32]
+	mi := &file_trireme_v1_consumer_groups_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2353,7 +2508,7 @@ func (x *DeleteConsumerGroupRequest) String() string {
 func (*DeleteConsumerGroupRequest) ProtoMessage() {}
 
 func (x *DeleteConsumerGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_consumer_groups_proto_msgTypes[32]
+	mi := &file_trireme_v1_consumer_groups_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2366,7 +2521,7 @@ func (x *DeleteConsumerGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteConsumerGroupRequest.ProtoReflect.Descriptor instead.
 func (*DeleteConsumerGroupRequest) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_consumer_groups_proto_rawDescGZIP(), []int{32}
+	return file_trireme_v1_consumer_groups_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *DeleteConsumerGroupRequest) GetStreamName() string {
@@ -2405,7 +2560,7 @@ type DeleteConsumerGroupResponse struct {
 
 func (x *DeleteConsumerGroupResponse) Reset() {
 	*x = DeleteConsumerGroupResponse{}
-	mi := &file_trireme_v1_consumer_groups_proto_msgTypes[33]
+	mi := &file_trireme_v1_consumer_groups_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2417,7 +2572,7 @@ func (x *DeleteConsumerGroupResponse) String() string {
 func (*DeleteConsumerGroupResponse) ProtoMessage() {}
 
 func (x *DeleteConsumerGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_consumer_groups_proto_msgTypes[33]
+	mi := &file_trireme_v1_consumer_groups_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2430,7 +2585,7 @@ func (x *DeleteConsumerGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteConsumerGroupResponse.ProtoReflect.Descriptor instead.
 func (*DeleteConsumerGroupResponse) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_consumer_groups_proto_rawDescGZIP(), []int{33}
+	return file_trireme_v1_consumer_groups_proto_rawDescGZIP(), []int{35}
 }
 
 var File_trireme_v1_consumer_groups_proto protoreflect.FileDescriptor
@@ -2574,12 +2729,15 @@ const file_trireme_v1_consumer_groups_proto_rawDesc = "" +
 	"\x06leases\x18\x05 \x03(\v2\x1c.trireme.v1.LeaseDescriptionR\x06leases\x12\x1d\n" +
 	"\n" +
 	"next_token\x18\x06 \x01(\tR\tnextToken\x12\x16\n" +
-	"\x06owners\x18\a \x03(\tR\x06owners\"{\n" +
+	"\x06owners\x18\a \x03(\tR\x06owners\"\xc4\x01\n" +
 	"\x11WorkerDescription\x12\x1b\n" +
 	"\tworker_id\x18\x01 \x01(\tR\bworkerId\x12\x1f\n" +
 	"\vlease_count\x18\x02 \x01(\x05R\n" +
 	"leaseCount\x12(\n" +
-	"\x10bytes_per_second\x18\x03 \x01(\x04R\x0ebytesPerSecond\"\xd4\x04\n" +
+	"\x10bytes_per_second\x18\x03 \x01(\x04R\x0ebytesPerSecond\x12(\n" +
+	"\x10stalled_shard_id\x18\x04 \x01(\tR\x0estalledShardId\x12\x1d\n" +
+	"\n" +
+	"stalled_ms\x18\x05 \x01(\x03R\tstalledMs\"\xd4\x04\n" +
 	"\x10LeaseDescription\x12\x19\n" +
 	"\bshard_id\x18\x01 \x01(\tR\ashardId\x128\n" +
 	"\x05state\x18\x02 \x01(\x0e2\".trireme.v1.LeaseDescription.StateR\x05state\x12\x1b\n" +
@@ -2631,7 +2789,20 @@ const file_trireme_v1_consumer_groups_proto_rawDesc = "" +
 	"checkpoint\x18\x02 \x01(\v2\x19.trireme.v1.ShardPositionR\n" +
 	"checkpoint\x12J\n" +
 	"\x13previous_checkpoint\x18\x03 \x01(\v2\x19.trireme.v1.ShardPositionR\x12previousCheckpoint\x12&\n" +
-	"\x0fchild_shard_ids\x18\x04 \x03(\tR\rchildShardIds\"\x98\x01\n" +
+	"\x0fchild_shard_ids\x18\x04 \x03(\tR\rchildShardIds\"\x85\x02\n" +
+	"\x11SkipRecordRequest\x12\x1f\n" +
+	"\vstream_name\x18\x01 \x01(\tR\n" +
+	"streamName\x12\x1d\n" +
+	"\n" +
+	"stream_arn\x18\x02 \x01(\tR\tstreamArn\x12\x1b\n" +
+	"\tstream_id\x18\x03 \x01(\tR\bstreamId\x12\x1d\n" +
+	"\n" +
+	"group_name\x18\x04 \x01(\tR\tgroupName\x12'\n" +
+	"\x0fsequence_number\x18\x05 \x01(\tR\x0esequenceNumber\x123\n" +
+	"\x13sub_sequence_number\x18\x06 \x01(\x04H\x00R\x11subSequenceNumber\x88\x01\x01B\x16\n" +
+	"\x14_sub_sequence_number\"/\n" +
+	"\x12SkipRecordResponse\x12\x19\n" +
+	"\bshard_id\x18\x01 \x01(\tR\ashardId\"\x98\x01\n" +
 	"\x1aDeleteConsumerGroupRequest\x12\x1f\n" +
 	"\vstream_name\x18\x01 \x01(\tR\n" +
 	"streamName\x12\x1d\n" +
@@ -2640,7 +2811,7 @@ const file_trireme_v1_consumer_groups_proto_rawDesc = "" +
 	"\tstream_id\x18\x03 \x01(\tR\bstreamId\x12\x1d\n" +
 	"\n" +
 	"group_name\x18\x04 \x01(\tR\tgroupName\"\x1d\n" +
-	"\x1bDeleteConsumerGroupResponse2\xab\b\n" +
+	"\x1bDeleteConsumerGroupResponse2\xf8\b\n" +
 	"\x0eConsumerGroups\x12`\n" +
 	"\x11JoinConsumerGroup\x12$.trireme.v1.JoinConsumerGroupRequest\x1a%.trireme.v1.JoinConsumerGroupResponse\x12H\n" +
 	"\tHeartbeat\x12\x1c.trireme.v1.HeartbeatRequest\x1a\x1d.trireme.v1.HeartbeatResponse\x12K\n" +
@@ -2652,7 +2823,9 @@ const file_trireme_v1_consumer_groups_proto_rawDesc = "" +
 	"\x12ListConsumerGroups\x12%.trireme.v1.ListConsumerGroupsRequest\x1a&.trireme.v1.ListConsumerGroupsResponse\x12l\n" +
 	"\x15DescribeConsumerGroup\x12(.trireme.v1.DescribeConsumerGroupRequest\x1a).trireme.v1.DescribeConsumerGroupResponse\x12c\n" +
 	"\x12ResetConsumerGroup\x12%.trireme.v1.ResetConsumerGroupRequest\x1a&.trireme.v1.ResetConsumerGroupResponse\x12r\n" +
-	"\x17ResetConsumerGroupShard\x12*.trireme.v1.ResetConsumerGroupShardRequest\x1a+.trireme.v1.ResetConsumerGroupShardResponse\x12f\n" +
+	"\x17ResetConsumerGroupShard\x12*.trireme.v1.ResetConsumerGroupShardRequest\x1a+.trireme.v1.ResetConsumerGroupShardResponse\x12K\n" +
+	"\n" +
+	"SkipRecord\x12\x1d.trireme.v1.SkipRecordRequest\x1a\x1e.trireme.v1.SkipRecordResponse\x12f\n" +
 	"\x13DeleteConsumerGroup\x12&.trireme.v1.DeleteConsumerGroupRequest\x1a'.trireme.v1.DeleteConsumerGroupResponseBM\n" +
 	"\x0edev.trireme.v1B\x13ConsumerGroupsProtoP\x01Z$trireme.dev/api/trireme/v1;triremev1b\x06proto3"
 
@@ -2669,7 +2842,7 @@ func file_trireme_v1_consumer_groups_proto_rawDescGZIP() []byte {
 }
 
 var file_trireme_v1_consumer_groups_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_trireme_v1_consumer_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_trireme_v1_consumer_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
 var file_trireme_v1_consumer_groups_proto_goTypes = []any{
 	(ShardPosition_Kind)(0),                 // 0: trireme.v1.ShardPosition.Kind
 	(LeaseDescription_State)(0),             // 1: trireme.v1.LeaseDescription.State
@@ -2705,26 +2878,28 @@ var file_trireme_v1_consumer_groups_proto_goTypes = []any{
 	(*ResetConsumerGroupResponse)(nil),      // 31: trireme.v1.ResetConsumerGroupResponse
 	(*ResetConsumerGroupShardRequest)(nil),  // 32: trireme.v1.ResetConsumerGroupShardRequest
 	(*ResetConsumerGroupShardResponse)(nil), // 33: trireme.v1.ResetConsumerGroupShardResponse
-	(*DeleteConsumerGroupRequest)(nil),      // 34: trireme.v1.DeleteConsumerGroupRequest
-	(*DeleteConsumerGroupResponse)(nil),     // 35: trireme.v1.DeleteConsumerGroupResponse
-	(*StartingPosition)(nil),                // 36: trireme.v1.StartingPosition
-	(*timestamppb.Timestamp)(nil),           // 37: google.protobuf.Timestamp
-	(*HashKeyRange)(nil),                    // 38: trireme.v1.HashKeyRange
+	(*SkipRecordRequest)(nil),               // 34: trireme.v1.SkipRecordRequest
+	(*SkipRecordResponse)(nil),              // 35: trireme.v1.SkipRecordResponse
+	(*DeleteConsumerGroupRequest)(nil),      // 36: trireme.v1.DeleteConsumerGroupRequest
+	(*DeleteConsumerGroupResponse)(nil),     // 37: trireme.v1.DeleteConsumerGroupResponse
+	(*StartingPosition)(nil),                // 38: trireme.v1.StartingPosition
+	(*timestamppb.Timestamp)(nil),           // 39: google.protobuf.Timestamp
+	(*HashKeyRange)(nil),                    // 40: trireme.v1.HashKeyRange
 }
 var file_trireme_v1_consumer_groups_proto_depIdxs = []int32{
-	36, // 0: trireme.v1.ConsumerGroupSettings.starting_position:type_name -> trireme.v1.StartingPosition
+	38, // 0: trireme.v1.ConsumerGroupSettings.starting_position:type_name -> trireme.v1.StartingPosition
 	2,  // 1: trireme.v1.JoinConsumerGroupRequest.settings:type_name -> trireme.v1.ConsumerGroupSettings
 	3,  // 2: trireme.v1.JoinConsumerGroupResponse.worker:type_name -> trireme.v1.WorkerHandle
 	2,  // 3: trireme.v1.JoinConsumerGroupResponse.settings:type_name -> trireme.v1.ConsumerGroupSettings
 	0,  // 4: trireme.v1.ShardPosition.kind:type_name -> trireme.v1.ShardPosition.Kind
-	37, // 5: trireme.v1.ShardPosition.timestamp:type_name -> google.protobuf.Timestamp
+	39, // 5: trireme.v1.ShardPosition.timestamp:type_name -> google.protobuf.Timestamp
 	3,  // 6: trireme.v1.HeartbeatRequest.worker:type_name -> trireme.v1.WorkerHandle
 	7,  // 7: trireme.v1.HeartbeatRequest.leases:type_name -> trireme.v1.LeaseRef
 	10, // 8: trireme.v1.HeartbeatResponse.leases:type_name -> trireme.v1.WorkerLease
 	11, // 9: trireme.v1.WorkerLease.details:type_name -> trireme.v1.LeaseDetails
 	6,  // 10: trireme.v1.LeaseDetails.checkpoint:type_name -> trireme.v1.ShardPosition
 	6,  // 11: trireme.v1.LeaseDetails.pending_checkpoint:type_name -> trireme.v1.ShardPosition
-	38, // 12: trireme.v1.LeaseDetails.hash_key_range:type_name -> trireme.v1.HashKeyRange
+	40, // 12: trireme.v1.LeaseDetails.hash_key_range:type_name -> trireme.v1.HashKeyRange
 	3,  // 13: trireme.v1.CheckpointRequest.worker:type_name -> trireme.v1.WorkerHandle
 	13, // 14: trireme.v1.CheckpointRequest.checkpoints:type_name -> trireme.v1.ShardCheckpoint
 	6,  // 15: trireme.v1.ShardCheckpoint.checkpoint:type_name -> trireme.v1.ShardPosition
@@ -2740,8 +2915,8 @@ var file_trireme_v1_consumer_groups_proto_depIdxs = []int32{
 	29, // 25: trireme.v1.DescribeConsumerGroupResponse.leases:type_name -> trireme.v1.LeaseDescription
 	1,  // 26: trireme.v1.LeaseDescription.state:type_name -> trireme.v1.LeaseDescription.State
 	6,  // 27: trireme.v1.LeaseDescription.checkpoint:type_name -> trireme.v1.ShardPosition
-	36, // 28: trireme.v1.ResetConsumerGroupRequest.starting_position:type_name -> trireme.v1.StartingPosition
-	36, // 29: trireme.v1.ResetConsumerGroupShardRequest.starting_position:type_name -> trireme.v1.StartingPosition
+	38, // 28: trireme.v1.ResetConsumerGroupRequest.starting_position:type_name -> trireme.v1.StartingPosition
+	38, // 29: trireme.v1.ResetConsumerGroupShardRequest.starting_position:type_name -> trireme.v1.StartingPosition
 	6,  // 30: trireme.v1.ResetConsumerGroupShardResponse.checkpoint:type_name -> trireme.v1.ShardPosition
 	6,  // 31: trireme.v1.ResetConsumerGroupShardResponse.previous_checkpoint:type_name -> trireme.v1.ShardPosition
 	4,  // 32: trireme.v1.ConsumerGroups.JoinConsumerGroup:input_type -> trireme.v1.JoinConsumerGroupRequest
@@ -2754,20 +2929,22 @@ var file_trireme_v1_consumer_groups_proto_depIdxs = []int32{
 	26, // 39: trireme.v1.ConsumerGroups.DescribeConsumerGroup:input_type -> trireme.v1.DescribeConsumerGroupRequest
 	30, // 40: trireme.v1.ConsumerGroups.ResetConsumerGroup:input_type -> trireme.v1.ResetConsumerGroupRequest
 	32, // 41: trireme.v1.ConsumerGroups.ResetConsumerGroupShard:input_type -> trireme.v1.ResetConsumerGroupShardRequest
-	34, // 42: trireme.v1.ConsumerGroups.DeleteConsumerGroup:input_type -> trireme.v1.DeleteConsumerGroupRequest
-	5,  // 43: trireme.v1.ConsumerGroups.JoinConsumerGroup:output_type -> trireme.v1.JoinConsumerGroupResponse
-	9,  // 44: trireme.v1.ConsumerGroups.Heartbeat:output_type -> trireme.v1.HeartbeatResponse
-	14, // 45: trireme.v1.ConsumerGroups.Checkpoint:output_type -> trireme.v1.CheckpointResponse
-	17, // 46: trireme.v1.ConsumerGroups.ReleaseLeases:output_type -> trireme.v1.ReleaseLeasesResponse
-	19, // 47: trireme.v1.ConsumerGroups.LeaveConsumerGroup:output_type -> trireme.v1.LeaveConsumerGroupResponse
-	22, // 48: trireme.v1.ConsumerGroups.AssignLeases:output_type -> trireme.v1.AssignLeasesResponse
-	24, // 49: trireme.v1.ConsumerGroups.ListConsumerGroups:output_type -> trireme.v1.ListConsumerGroupsResponse
-	27, // 50: trireme.v1.ConsumerGroups.DescribeConsumerGroup:output_type -> trireme.v1.DescribeConsumerGroupResponse
-	31, // 51: trireme.v1.ConsumerGroups.ResetConsumerGroup:output_type -> trireme.v1.ResetConsumerGroupResponse
-	33, // 52: trireme.v1.ConsumerGroups.ResetConsumerGroupShard:output_type -> trireme.v1.ResetConsumerGroupShardResponse
-	35, // 53: trireme.v1.ConsumerGroups.DeleteConsumerGroup:output_type -> trireme.v1.DeleteConsumerGroupResponse
-	43, // [43:54] is the sub-list for method output_type
-	32, // [32:43] is the sub-list for method input_type
+	34, // 42: trireme.v1.ConsumerGroups.SkipRecord:input_type -> trireme.v1.SkipRecordRequest
+	36, // 43: trireme.v1.ConsumerGroups.DeleteConsumerGroup:input_type -> trireme.v1.DeleteConsumerGroupRequest
+	5,  // 44: trireme.v1.ConsumerGroups.JoinConsumerGroup:output_type -> trireme.v1.JoinConsumerGroupResponse
+	9,  // 45: trireme.v1.ConsumerGroups.Heartbeat:output_type -> trireme.v1.HeartbeatResponse
+	14, // 46: trireme.v1.ConsumerGroups.Checkpoint:output_type -> trireme.v1.CheckpointResponse
+	17, // 47: trireme.v1.ConsumerGroups.ReleaseLeases:output_type -> trireme.v1.ReleaseLeasesResponse
+	19, // 48: trireme.v1.ConsumerGroups.LeaveConsumerGroup:output_type -> trireme.v1.LeaveConsumerGroupResponse
+	22, // 49: trireme.v1.ConsumerGroups.AssignLeases:output_type -> trireme.v1.AssignLeasesResponse
+	24, // 50: trireme.v1.ConsumerGroups.ListConsumerGroups:output_type -> trireme.v1.ListConsumerGroupsResponse
+	27, // 51: trireme.v1.ConsumerGroups.DescribeConsumerGroup:output_type -> trireme.v1.DescribeConsumerGroupResponse
+	31, // 52: trireme.v1.ConsumerGroups.ResetConsumerGroup:output_type -> trireme.v1.ResetConsumerGroupResponse
+	33, // 53: trireme.v1.ConsumerGroups.ResetConsumerGroupShard:output_type -> trireme.v1.ResetConsumerGroupShardResponse
+	35, // 54: trireme.v1.ConsumerGroups.SkipRecord:output_type -> trireme.v1.SkipRecordResponse
+	37, // 55: trireme.v1.ConsumerGroups.DeleteConsumerGroup:output_type -> trireme.v1.DeleteConsumerGroupResponse
+	44, // [44:56] is the sub-list for method output_type
+	32, // [32:44] is the sub-list for method input_type
 	32, // [32:32] is the sub-list for extension type_name
 	32, // [32:32] is the sub-list for extension extendee
 	0,  // [0:32] is the sub-list for field type_name
@@ -2783,13 +2960,14 @@ func file_trireme_v1_consumer_groups_proto_init() {
 	file_trireme_v1_consumer_groups_proto_msgTypes[5].OneofWrappers = []any{}
 	file_trireme_v1_consumer_groups_proto_msgTypes[27].OneofWrappers = []any{}
 	file_trireme_v1_consumer_groups_proto_msgTypes[30].OneofWrappers = []any{}
+	file_trireme_v1_consumer_groups_proto_msgTypes[32].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_trireme_v1_consumer_groups_proto_rawDesc), len(file_trireme_v1_consumer_groups_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   34,
+			NumMessages:   36,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

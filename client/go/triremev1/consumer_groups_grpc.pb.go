@@ -31,6 +31,7 @@ const (
 	ConsumerGroups_DescribeConsumerGroup_FullMethodName   = "/trireme.v1.ConsumerGroups/DescribeConsumerGroup"
 	ConsumerGroups_ResetConsumerGroup_FullMethodName      = "/trireme.v1.ConsumerGroups/ResetConsumerGroup"
 	ConsumerGroups_ResetConsumerGroupShard_FullMethodName = "/trireme.v1.ConsumerGroups/ResetConsumerGroupShard"
+	ConsumerGroups_SkipRecord_FullMethodName              = "/trireme.v1.ConsumerGroups/SkipRecord"
 	ConsumerGroups_DeleteConsumerGroup_FullMethodName     = "/trireme.v1.ConsumerGroups/DeleteConsumerGroup"
 )
 
@@ -87,6 +88,12 @@ type ConsumerGroupsClient interface {
 	// group has not finished the shard's parents, or if `include_children` is
 	// needed.
 	ResetConsumerGroupShard(ctx context.Context, in *ResetConsumerGroupShardRequest, opts ...grpc.CallOption) (*ResetConsumerGroupShardResponse, error)
+	// Makes the group leave out one record that it has not processed yet. The
+	// shard's worker starts it again from its checkpoint, and the other shards
+	// continue. It fails with `InvalidArgumentException` if the record is not
+	// after the checkpoint or the group has not reached its shard, and with
+	// `LimitExceededException` if the shard has 100 such records.
+	SkipRecord(ctx context.Context, in *SkipRecordRequest, opts ...grpc.CallOption) (*SkipRecordResponse, error)
 	// Deletes a group and its checkpoints. It fails with `ResourceInUseException`
 	// while the group has workers.
 	DeleteConsumerGroup(ctx context.Context, in *DeleteConsumerGroupRequest, opts ...grpc.CallOption) (*DeleteConsumerGroupResponse, error)
@@ -200,6 +207,16 @@ func (c *consumerGroupsClient) ResetConsumerGroupShard(ctx context.Context, in *
 	return out, nil
 }
 
+func (c *consumerGroupsClient) SkipRecord(ctx context.Context, in *SkipRecordRequest, opts ...grpc.CallOption) (*SkipRecordResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SkipRecordResponse)
+	err := c.cc.Invoke(ctx, ConsumerGroups_SkipRecord_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *consumerGroupsClient) DeleteConsumerGroup(ctx context.Context, in *DeleteConsumerGroupRequest, opts ...grpc.CallOption) (*DeleteConsumerGroupResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(DeleteConsumerGroupResponse)
@@ -263,6 +280,12 @@ type ConsumerGroupsServer interface {
 	// group has not finished the shard's parents, or if `include_children` is
 	// needed.
 	ResetConsumerGroupShard(context.Context, *ResetConsumerGroupShardRequest) (*ResetConsumerGroupShardResponse, error)
+	// Makes the group leave out one record that it has not processed yet. The
+	// shard's worker starts it again from its checkpoint, and the other shards
+	// continue. It fails with `InvalidArgumentException` if the record is not
+	// after the checkpoint or the group has not reached its shard, and with
+	// `LimitExceededException` if the shard has 100 such records.
+	SkipRecord(context.Context, *SkipRecordRequest) (*SkipRecordResponse, error)
 	// Deletes a group and its checkpoints. It fails with `ResourceInUseException`
 	// while the group has workers.
 	DeleteConsumerGroup(context.Context, *DeleteConsumerGroupRequest) (*DeleteConsumerGroupResponse, error)
@@ -305,6 +328,9 @@ func (UnimplementedConsumerGroupsServer) ResetConsumerGroup(context.Context, *Re
 }
 func (UnimplementedConsumerGroupsServer) ResetConsumerGroupShard(context.Context, *ResetConsumerGroupShardRequest) (*ResetConsumerGroupShardResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ResetConsumerGroupShard not implemented")
+}
+func (UnimplementedConsumerGroupsServer) SkipRecord(context.Context, *SkipRecordRequest) (*SkipRecordResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SkipRecord not implemented")
 }
 func (UnimplementedConsumerGroupsServer) DeleteConsumerGroup(context.Context, *DeleteConsumerGroupRequest) (*DeleteConsumerGroupResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method DeleteConsumerGroup not implemented")
@@ -510,6 +536,24 @@ func _ConsumerGroups_ResetConsumerGroupShard_Handler(srv interface{}, ctx contex
 	return interceptor(ctx, in, info, handler)
 }
 
+func _ConsumerGroups_SkipRecord_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SkipRecordRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ConsumerGroupsServer).SkipRecord(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: ConsumerGroups_SkipRecord_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ConsumerGroupsServer).SkipRecord(ctx, req.(*SkipRecordRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _ConsumerGroups_DeleteConsumerGroup_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(DeleteConsumerGroupRequest)
 	if err := dec(in); err != nil {
@@ -574,6 +618,10 @@ var ConsumerGroups_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ResetConsumerGroupShard",
 			Handler:    _ConsumerGroups_ResetConsumerGroupShard_Handler,
+		},
+		{
+			MethodName: "SkipRecord",
+			Handler:    _ConsumerGroups_SkipRecord_Handler,
 		},
 		{
 			MethodName: "DeleteConsumerGroup",

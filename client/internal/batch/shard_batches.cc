@@ -160,7 +160,10 @@ void ShardBatches::Take(RecordBatch& batch) {
   std::vector<bool> passes;
   passes.reserve(batch.records.size());
   for (const UserRecord& record : batch.records) {
-    passes.push_back(filter_.Matches(record));
+    passes.push_back(
+        filter_.Matches({record.partition_key, record.position.sequence_number,
+                         record.position.sub_sequence_number,
+                         record.approximate_arrival_timestamp, record.data}));
   }
   const auto filtered = std::count(passes.begin(), passes.end(), false);
   if (filtered > 0 && options_.on_filtered) {

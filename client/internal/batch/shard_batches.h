@@ -32,9 +32,9 @@
 #include "client/batch_options.h"
 #include "client/internal/batch/batch_lane.h"
 #include "client/internal/batch/done_positions.h"
-#include "client/internal/batch/event_filter.h"
 #include "client/internal/batch/shard_windows.h"
 #include "client/record_processor.h"
+#include "proto/common/filters/event_filter.h"
 
 namespace trireme::client {
 

@@ -29,13 +29,6 @@ void BeginField(int field, WireType type, uint64_t value, std::string& to) {
   to.push_back(static_cast<char>(value));
 }
 
-// Other libraries use the key of the first member, which may be the same.
-bool IsAggregatedByShard(const v1::Record& record,
-                         const std::vector<AggregateMember>& members) {
-  return record.partition_key() == kAggregatePartitionKey && !members.empty() &&
-         members.front().partition_key != kAggregatePartitionKey;
-}
-
 absl::Time TimeOf(const v1::Record& record) {
   const auto& time = record.approximate_arrival_timestamp();
   return absl::FromUnixSeconds(time.seconds()) +
@@ -178,7 +171,7 @@ uint64_t Deaggregate(const v1::Record& record, const HashKeyRange* range,
     to->push_back(AsItIs(record));
     return 0;
   }
-  if (!IsAggregatedByShard(record, *members)) range = nullptr;
+  if (!IsAggregatedByShard(record.partition_key(), *members)) range = nullptr;
   uint64_t resent = 0;
   uint64_t next = 0;
   for (AggregateMember& member : *members) {

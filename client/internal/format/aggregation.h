@@ -25,10 +25,6 @@ using trireme::kAggregateOverheadBytes;
 using trireme::kAggregateRecordsMax;
 using trireme::MayBeAggregated;
 
-// The partition key of every aggregate; its explicit hash key is the hash key
-// of its first user record.
-inline constexpr char kAggregatePartitionKey[] = "a";
-
 // User records of one shard, in order. No thread's in particular.
 //
 // It holds them as the message's bytes: a message of protobuf has two

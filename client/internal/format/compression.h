@@ -18,10 +18,6 @@ inline constexpr char kDecompressedTooLarge[] = "DecompressedTooLarge";
 // ResourceExhausted (DecompressedTooLarge).
 absl::StatusOr<std::string> Decompress(std::string data);
 
-// Whether a Producer has compressed the record, and not the user. Of the
-// unmarked frames up to release 0.3, it recognizes only the aggregates.
-bool IsProducerFrame(absl::string_view partition_key, absl::string_view data);
-
 }  // namespace trireme::client
 
 #endif  // TRIREME_CLIENT_INTERNAL_FORMAT_COMPRESSION_H_

@@ -16,6 +16,9 @@
 namespace trireme {
 
 inline constexpr absl::string_view kAggregateMagic = "\xF3\x89\x9A\xC2";
+// The partition key of every aggregate; its explicit hash key is the hash key
+// of its first user record.
+inline constexpr char kAggregatePartitionKey[] = "a";
 // The magic and the MD5.
 inline constexpr uint64_t kAggregateOverheadBytes = 20;
 // Bounds on what a record says it holds; one that says more is no aggregate.
@@ -35,6 +38,14 @@ bool MayBeAggregated(absl::string_view data);
 // or the index of a key is outside its table.
 std::optional<std::vector<AggregateMember>> ReadAggregate(
     absl::string_view data);
+// Whether its producer puts those members again that a reshard has left in the
+// wrong shard. Other libraries use the key of the first member, which may be
+// the same.
+inline bool IsAggregatedByShard(absl::string_view partition_key,
+                                const std::vector<AggregateMember>& members) {
+  return partition_key == kAggregatePartitionKey && !members.empty() &&
+         members.front().partition_key != kAggregatePartitionKey;
+}
 // The indices of the keys must be valid.
 std::vector<AggregateMember> TakeMembers(v1::AggregatedRecord& message);
 

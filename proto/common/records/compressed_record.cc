@@ -6,6 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/records/aggregated_record.h"
 #include "proto/common/records/bounded_decoding.h"
 
 namespace trireme {
@@ -36,6 +37,13 @@ uint64_t DecompressedBytesMax(uint64_t compressed_bytes) {
 
 bool MayBeCompressed(absl::string_view data) {
   return absl::StartsWith(data, kZstdMagic);
+}
+
+bool IsProducerFrame(absl::string_view partition_key, absl::string_view data) {
+  if (!MayBeCompressed(data)) return false;
+  if (HasProducerMark(data)) return true;
+  return partition_key == kAggregatePartitionKey &&
+         MayBeAggregated(DecompressRecord(std::string(data)).value_or(""));
 }
 
 bool HasProducerMark(absl::string_view data) {

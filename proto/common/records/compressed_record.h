@@ -25,6 +25,9 @@ bool MayBeCompressed(absl::string_view data);
 // Tells a frame of a Producer from one that the user made. Releases up to 0.3
 // did not write the mark.
 bool HasProducerMark(absl::string_view data);
+// Whether a Producer has compressed the record, and not the user. Of the
+// unmarked frames up to release 0.3, it recognizes only the aggregates.
+bool IsProducerFrame(absl::string_view partition_key, absl::string_view data);
 
 // Data that is not one whole zstd frame is returned as it is. Errors:
 // ResourceExhausted.

@@ -21,6 +21,7 @@ namespace trireme {
 struct WorkerHandle {
   ConsumerGroupId group;
   WorkerNumber worker = 0;
+  uint64_t call = 0;  // The number of its Consume call. 0: it has none.
 };
 
 struct JoinGroupRequest {
@@ -34,6 +35,7 @@ struct JoinGroupRequest {
   bool existing_only = false;  // kResourceNotFound rather than a new group.
   std::optional<GroupUser> user = std::nullopt;  // Nothing: unauthenticated.
   bool owners_only = false;  // kAccessDenied if other users own the group.
+  uint64_t instance = 0;     // See JoinGroupCommand.
 };
 struct JoinedGroup {
   WorkerHandle worker;
@@ -53,6 +55,8 @@ struct HeartbeatRequest {
   std::vector<LeaseRef> leases;  // That it knows it has.
   bool draining = false;         // It wants no more.
   std::optional<GroupUser> user = std::nullopt;  // Nothing: unauthenticated.
+  bool begins_call = false;  // It ends the worker's earlier calls.
+  WorkerStall stall = {};
 };
 
 // A stream's shard with its lease, if it has one. `shard` is of the stream.
@@ -103,6 +107,12 @@ struct ResetShardResponse {
   LeasePosition checkpoint;
   LeasePosition previous;
   std::vector<ShardIndex> children;  // Descendants that lost their checkpoints.
+};
+
+struct SkipRecordRequest {
+  ConsumerGroupAddress group;
+  absl::string_view sequence_number;
+  std::optional<uint64_t> sub_sequence;  // Nothing: the whole record.
 };
 
 struct ConsumerGroupSummary {

@@ -444,7 +444,8 @@ bool AppendToRun(const EncodedBatch& batch, const RunLimits& limits,
                  RecordRun* run) {
   if (batch.form == ReadForm::kBlocks) {
     run->form = ReadForm::kBlocks;
-    run->spans.push_back({batch.bytes, *batch.bytes});
+    run->spans.push_back({batch.bytes, *batch.bytes, batch.record_count,
+                          batch.first + batch.record_count, batch.arrival_ms});
     run->record_count += batch.record_count;
     run->bytes += batch.expanded_bytes + kOverheadBytes;
     run->content_bytes += batch.content_bytes;
@@ -471,7 +472,8 @@ bool AppendToRun(const EncodedBatch& batch, const RunLimits& limits,
     ++records;
   }
   if (records > 0) {
-    run->spans.push_back({batch.bytes, rest.substr(0, taken)});
+    run->spans.push_back({batch.bytes, rest.substr(0, taken), records, counter,
+                          batch.arrival_ms});
     run->record_count += records;
     run->bytes += taken;
     run->next = counter;

@@ -57,6 +57,9 @@ EncodedRecord TakeRecord(absl::string_view* encoded);
 struct EncodedSpan {
   std::shared_ptr<const std::string> owner;
   absl::string_view bytes;
+  uint32_t record_count = 0;
+  Counter next = 0;        // The position after its last record.
+  int64_t arrival_ms = 0;  // Of all its records.
 };
 
 // Consecutive records of one shard, ready to be sent.

@@ -122,6 +122,10 @@ void AddClientOptions(CLI::App& app, CLI::Option* dev, DaemonFlags* flags) {
                "Accept connections only from the subnets of this machine's or "
                "container's own interfaces")
       ->needs(dev);
+  app.add_flag("--temporary", flags->temporary,
+               "For tests: start sooner, reserve no disk space, and stop when "
+               "standard input ends")
+      ->needs(dev);
 }
 
 void AddMemoryOption(CLI::App& app, CLI::Option* dev, DaemonFlags* flags) {

@@ -38,6 +38,7 @@ struct DaemonFlags {
   bool insecure = false;                   // Plaintext beyond this machine.
   std::vector<std::string> allowed_hosts;  // With --dev; see AllowedHosts.
   bool local_network_only = false;  // With --dev; see IsFromLocalNetwork.
+  bool temporary = false;           // With --dev: it is a test's own cluster.
   std::string restore;              // Where a backup is; empty: none.
   std::string restore_run;          // Empty: chosen by time.
   std::optional<absl::Time> restore_at;

@@ -25,6 +25,10 @@ class ConsumerGroupsService : public ApiService {
   explicit ConsumerGroupsService(const ServedBroker* served);
 };
 
+class ConsumersService : public ApiService {
+ public:
+  explicit ConsumersService(const ServedBroker* served);
+};
 class ClusterService : public ApiService {
  public:
   explicit ClusterService(const ServedBroker* served);

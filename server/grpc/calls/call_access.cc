@@ -71,6 +71,8 @@ const ApiOperation& OperationOf(absl::string_view service,
                                 absl::string_view method) {
   // A key that may only put must be able to close its producers.
   if (method == "ReleaseProducer") method = "PutRecords";
+  // Its other actions depend on what the call does.
+  if (method == "Consume") return DeclaredOperation("kinesis:SubscribeToShard");
   if (method == "CreateEncryptedStream") method = "CreateStream";
   const bool is_of_kinesis = absl::EndsWith(service, ".Records") ||
                              absl::EndsWith(service, ".Streams") ||

@@ -1,5 +1,7 @@
 #include "server/grpc/messages/record_messages.h"
 
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <grpcpp/impl/codegen/proto_utils.h>
 #include <grpcpp/support/slice.h>
 
@@ -87,9 +89,11 @@ grpc::Slice SharedSlice(const EncodedSpan& span) {
 
 // The records' own bytes, then those of the other fields: a serialized message
 // may hold its fields in any order.
-grpc::ByteBuffer Assemble(const RecordRun& records, const std::string& rest) {
+grpc::ByteBuffer Assemble(const RecordRun& records, const std::string& rest,
+                          const std::string& prefix = "") {
   std::vector<grpc::Slice> slices;
-  slices.reserve(records.spans.size() + 1);
+  slices.reserve(records.spans.size() + 2);
+  if (!prefix.empty()) slices.emplace_back(prefix);
   for (const EncodedSpan& span : records.spans) {
     slices.push_back(SharedSlice(span));
   }
@@ -296,6 +300,22 @@ grpc::ByteBuffer ToBuffer(const SubscriptionEvent& event) {
     ToMessage(child, rest.add_child_shards());
   }
   return Assemble(event.records, rest.SerializeAsString());
+}
+
+grpc::ByteBuffer ToNestedBuffer(uint32_t field, const RecordRun& records,
+                                const google::protobuf::Message& rest) {
+  constexpr uint32_t kLengthDelimited = 2;
+  const std::string fields = rest.SerializeAsString();
+  size_t bytes = fields.size();
+  for (const EncodedSpan& span : records.spans) bytes += span.bytes.size();
+  std::string prefix;
+  {
+    google::protobuf::io::StringOutputStream stream(&prefix);
+    google::protobuf::io::CodedOutputStream coded(&stream);
+    coded.WriteTag(field << 3U | kLengthDelimited);
+    coded.WriteVarint64(bytes);
+  }
+  return Assemble(records, fields, prefix);
 }
 
 }  // namespace trireme

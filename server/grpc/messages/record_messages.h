@@ -46,6 +46,10 @@ grpc::ByteBuffer SerializeMessage(const google::protobuf::Message& message);
 grpc::ByteBuffer ToBuffer(const GetRecordsResponse& response);
 // A serialized v1::SubscribeToShardEvent.
 grpc::ByteBuffer ToBuffer(const SubscriptionEvent& event);
+// A serialized message whose only field has the number `field`, and holds the
+// records together with the fields of `rest`.
+grpc::ByteBuffer ToNestedBuffer(uint32_t field, const RecordRun& records,
+                                const google::protobuf::Message& rest);
 
 }  // namespace trireme
 

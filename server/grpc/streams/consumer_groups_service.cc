@@ -176,6 +176,9 @@ void AddWorkers(const DescribeGroupResponse& found,
   for (const auto& [number, worker] : found.group.workers) {
     v1::WorkerDescription& described = *message->add_workers();
     described.set_worker_id(worker.name);
+    described.set_stalled_ms(worker.stall.stalled_ms);
+    if (worker.stall.stalled_ms > 0)
+      described.set_stalled_shard_id(ShardIdToString(worker.stall.shard));
     const auto load = found.loads.find(number);
     if (load == found.loads.end()) continue;
     described.set_lease_count(static_cast<int32_t>(load->second.lease_count));
@@ -363,6 +366,21 @@ Task<absl::StatusOr<v1::ResetConsumerGroupShardResponse>> OnResetShard(
       co_await broker.consumer_groups().ResetShard(request, context));
 }
 
+Task<absl::StatusOr<v1::SkipRecordResponse>> OnSkipRecord(
+    Broker& broker, const v1::SkipRecordRequest& message,
+    RequestContext context) {
+  SkipRecordRequest request{GroupOf(message), message.sequence_number(),
+                            std::nullopt};
+  if (message.has_sub_sequence_number())
+    request.sub_sequence = message.sub_sequence_number();
+  CO_ASSIGN_OR_RETURN(
+      const ShardIndex shard,
+      co_await broker.consumer_groups().SkipRecord(request, context));
+  v1::SkipRecordResponse response;
+  response.set_shard_id(ShardIdToString(shard));
+  co_return response;
+}
+
 Task<absl::Status> OnDelete(Broker& broker,
                             const v1::DeleteConsumerGroupRequest& message,
                             RequestContext context) {
@@ -383,6 +401,7 @@ ConsumerGroupsService::ConsumerGroupsService(const ServedBroker* served)
   Serve("DescribeConsumerGroup", OnDescribe);
   Serve("ResetConsumerGroup", OnReset);
   Serve("ResetConsumerGroupShard", OnResetShard);
+  Serve("SkipRecord", OnSkipRecord);
   Serve("DeleteConsumerGroup", OnDelete);
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "server/base/api/feature_gate.h"
 #include "server/base/api/replica_tasks.h"
 #include "server/base/limits/limits.h"
 #include "server/streams/consumers/consumer_group_reset.h"
@@ -109,6 +110,7 @@ v1::GroupCommand JoinCommandOf(const JoinGroupRequest& request,
   join.set_existing_only(request.existing_only);
   if (request.user.has_value()) EncodeUser(*request.user, join.mutable_user());
   join.set_owners_only(request.owners_only);
+  join.set_instance(request.instance);
   return command;
 }
 
@@ -279,6 +281,7 @@ ConsumerGroupOperations::PlanCheckpoints(
   v1::CheckpointCommand& command = *planned.command.mutable_checkpoint();
   *command.mutable_group() = RefTo(worker.group);
   command.set_worker(worker.worker);
+  command.set_call(worker.call);
   for (const ShardCheckpoint& one : checkpoints) {
     if (one.pending_state.size() > kPendingStateBytesMax) {
       return MakeError(
@@ -318,6 +321,7 @@ ConsumerGroupOperations::Release(WorkerHandle worker,
   v1::GroupCommand command;
   *command.mutable_release()->mutable_group() = RefTo(worker.group);
   command.mutable_release()->set_worker(worker.worker);
+  command.mutable_release()->set_call(worker.call);
   // The catalogue is not asked: a lease can be given up whose shard has left
   // the stream, and the state machine knows it by its number.
   Selection selection;
@@ -338,6 +342,7 @@ Task<absl::Status> ConsumerGroupOperations::Leave(WorkerHandle worker,
   v1::GroupCommand command;
   *command.mutable_remove_worker()->mutable_group() = RefTo(worker.group);
   command.mutable_remove_worker()->set_worker(worker.worker);
+  command.mutable_remove_worker()->set_call(worker.call);
   const absl::StatusOr<std::string> reply =
       co_await Propose(std::move(command), context);
   co_return reply.status();
@@ -424,6 +429,29 @@ Task<absl::StatusOr<ResetShardResponse>> ConsumerGroupOperations::ResetShard(
   CO_ASSIGN_OR_RETURN(const std::string reply,
                       co_await Propose(std::move(command), context));
   co_return ParseResetReply(*tip.shard, reply);
+}
+
+Task<absl::StatusOr<ShardIndex>> ConsumerGroupOperations::SkipRecord(
+    SkipRecordRequest request, RequestContext context) {
+  CO_RETURN_IF_ERROR(parts_.gate->Check("skip records", kConsumeFormatLevel));
+  CO_ASSIGN_OR_RETURN(const SequenceNumber number,
+                      SequenceNumber::Parse(request.sequence_number));
+  CO_ASSIGN_OR_RETURN(const Found found, co_await Find(request.group, context));
+  const std::string shard_id = ShardIdToString(number.shard);
+  const GetShardIteratorRequest latest{
+      request.group.stream, shard_id, {ShardIteratorType::kLatest}};
+  CO_ASSIGN_OR_RETURN(const ShardPosition tip,
+                      co_await parts_.reads->FindPosition(
+                          latest, kGetShardIteratorNames, context));
+  CO_ASSIGN_OR_RETURN(const LeasePosition record,
+                      RecordToSkip(request, tip, parts_.router->account()));
+  v1::GroupCommand command;
+  v1::SkipRecordCommand& skip = *command.mutable_skip_record();
+  *skip.mutable_group() = RefTo(found.id);
+  skip.set_shard(number.shard.value());
+  EncodePosition(record, skip.mutable_record());
+  CO_RETURN_IF_ERROR(co_await Change(found, std::move(command), context));
+  co_return number.shard;
 }
 
 Task<absl::Status> ConsumerGroupOperations::Delete(ConsumerGroupAddress address,

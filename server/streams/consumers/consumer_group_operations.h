@@ -24,6 +24,7 @@ namespace trireme {
 namespace v1 {
 class GroupCommand;
 }
+class FeatureGate;
 class ReadOperations;
 
 // What they stand on; all must outlive them.
@@ -37,6 +38,7 @@ struct ConsumerGroupParts {
   Timers* timers = nullptr;
   Clock* clock = nullptr;
   ReadOperations* reads = nullptr;
+  const FeatureGate* gate = nullptr;
 };
 
 class ConsumerGroupOperations {
@@ -76,6 +78,9 @@ class ConsumerGroupOperations {
   // Errors: as ResetConsumerGroupShard of consumer_groups.proto.
   Task<absl::StatusOr<ResetShardResponse>> ResetShard(ResetShardRequest request,
                                                       RequestContext context);
+  // Returns the record's shard. Errors: as SkipRecord of consumer_groups.proto.
+  Task<absl::StatusOr<ShardIndex>> SkipRecord(SkipRecordRequest request,
+                                              RequestContext context);
   Task<absl::Status> Delete(ConsumerGroupAddress address,
                             RequestContext context);
 

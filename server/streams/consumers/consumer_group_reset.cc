@@ -16,6 +16,9 @@ constexpr PositionNames kResetShardNames = {
     "ResetConsumerGroupShard", "startingPosition.type",
     "startingPosition.sequenceNumber", "SequenceNumber"};
 
+constexpr PositionNames kSkipRecordNames = {"SkipRecord", "sequenceNumber",
+                                            "sequenceNumber", "SequenceNumber"};
+
 absl::Status CheckRecordIsRetained(const SequenceNumber& number,
                                    const ShardPosition& tip,
                                    const ExpiryTime& now) {
@@ -107,6 +110,30 @@ absl::StatusOr<LeasePosition> CheckpointOfReset(
     default:
       return CheckpointOfNumber(request, tip, account, now);
   }
+}
+
+absl::StatusOr<LeasePosition> RecordToSkip(const SkipRecordRequest& request,
+                                           const ShardPosition& tip,
+                                           const Account& account) {
+  const StartingPosition at{ShardIteratorType::kAtSequenceNumber,
+                            request.sequence_number, std::nullopt};
+  ASSIGN_OR_RETURN(
+      const Counter counter,
+      PositionOfNumber(at, *tip.stream, *tip.shard, account, kSkipRecordNames));
+  if (counter >= tip.next) {
+    return MakeError(
+        ErrorReason::kInvalidArgument,
+        absl::StrCat("cannot skip sequence number ", request.sequence_number,
+                     ": it is after the shard's newest record"));
+  }
+  if (request.sub_sequence >= kWholeRecordSubSequence) {
+    return MakeError(
+        ErrorReason::kInvalidArgument,
+        absl::StrCat("subSequenceNumber is ", *request.sub_sequence,
+                     "; it must be below ", kWholeRecordSubSequence));
+  }
+  return LeasePosition{LeasePositionKind::kSequenceNumber, 0, counter,
+                       request.sub_sequence.value_or(kWholeRecordSubSequence)};
 }
 
 absl::StatusOr<ResetShardResponse> ParseResetReply(const Shard& shard,

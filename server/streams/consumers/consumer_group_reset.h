@@ -26,6 +26,13 @@ absl::StatusOr<LeasePosition> CheckpointOfReset(
     const ResetShardRequest& request, const ShardPosition& tip,
     const Account& account, const ExpiryTime& now);
 
+// The record that the request names, as Lease::skips holds it. `tip` is as
+// above. Errors: InvalidArgument for a sequence number that belongs to another
+// stream, or is after the newest record.
+absl::StatusOr<LeasePosition> RecordToSkip(const SkipRecordRequest& request,
+                                           const ShardPosition& tip,
+                                           const Account& account);
+
 // `reply` is a serialized ResetLeaseReply. Errors: DataLoss.
 absl::StatusOr<ResetShardResponse> ParseResetReply(const Shard& shard,
                                                    const std::string& reply);

@@ -9,6 +9,7 @@
 #include "server/base/api/replica_tasks.h"
 #include "storage/base/errors.h"
 #include "storage/base/shard_id.h"
+#include "storage/consumer_groups/consumer_group_commands.h"
 #include "storage/consumer_groups/consumer_group_rows.h"
 #include "storage/consumer_groups/lease_lineage.h"
 #include "trireme/internal/command.pb.h"
@@ -34,6 +35,7 @@ FoundLease Tell(const Stream& stream, const Shard& shard, const Lease& lease,
   found.lease->checkpoint =
       CheckpointToResume(stream, shard, lease.checkpoint, now);
   found.lease->pending = lease.pending;
+  found.lease->skips = lease.skips;
   return found;
 }
 
@@ -50,6 +52,8 @@ Task<absl::StatusOr<WorkerLeases>> Heartbeats::Send(
   heartbeat.worker = request.worker;
   heartbeat.worker_id = std::string(request.worker_id);
   heartbeat.draining = request.draining;
+  heartbeat.begins_call = request.begins_call;
+  heartbeat.stall = request.stall;
   if (request.user.has_value()) {
     leases_->Read([&](const ConsumerGroups& groups) {
       if (LacksUser(groups, request.worker)) heartbeat.user = request.user;
@@ -132,6 +136,10 @@ v1::Command Heartbeats::CommandOf(const Batch& batch) {
     *heartbeat.mutable_group() = RefTo(waiting.worker.group);
     heartbeat.set_worker(waiting.worker.worker);
     heartbeat.set_draining(waiting.draining);
+    heartbeat.set_call(waiting.worker.call);
+    heartbeat.set_begins_call(waiting.begins_call);
+    heartbeat.set_stalled_ms(waiting.stall.stalled_ms);
+    heartbeat.set_stalled_shard(waiting.stall.shard.value());
     if (waiting.user.has_value())
       EncodeUser(*waiting.user, heartbeat.mutable_user());
     for (const auto& [shard, bytes] : waiting.bytes_per_second) {
@@ -198,6 +206,9 @@ void Heartbeats::Answer(Batch* batch) {
 absl::Status Heartbeats::WhyUnknown(const ConsumerGroups& groups,
                                     const Waiting& heartbeat) {
   const auto group = groups.find(heartbeat.worker.group);
+  if (group != groups.end() &&
+      group->second.workers.contains(heartbeat.worker.worker))
+    return CallIsSuperseded();
   const bool replaced =
       group != groups.end() &&
       std::any_of(group->second.workers.begin(), group->second.workers.end(),

@@ -52,7 +52,9 @@ class Heartbeats {
     WorkerHandle worker;
     std::string worker_id;
     bool draining = false;
-    bool known = false;  // Once it is applied.
+    bool begins_call = false;
+    WorkerStall stall;
+    bool known = false;             // Once it is applied.
     std::optional<GroupUser> user;  // Only for a worker that has none yet.
     // The leases it says it has: their counters.
     absl::flat_hash_map<ShardIndex, uint64_t> named;

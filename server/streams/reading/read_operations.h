@@ -71,6 +71,9 @@ class ReadOperations {
   // acknowledged. If they do not arrive, it marks the position as unconfirmed.
   Task<absl::StatusOr<ShardPosition>> Confirm(ShardPosition position,
                                               RequestContext context);
+  // Returns the time of a new entry in the group's log.
+  Task<absl::StatusOr<int64_t>> StampLog(GroupId group,
+                                         RequestContext context) const;
 
  private:
   // Records, and their share of the node's memory for reads.
@@ -89,9 +92,6 @@ class ReadOperations {
                                        const ShardState& state,
                                        const StartingPosition& start) const;
 
-  // Returns the time of a new entry in the group's log.
-  Task<absl::StatusOr<int64_t>> StampLog(GroupId group,
-                                         RequestContext context) const;
   // Updates the position if the shard has moved or the checkpoint has expired.
   Task<absl::StatusOr<AdmittedRead>> Read(ShardPosition& position,
                                           const GetRecordsRequest& request,

@@ -113,9 +113,15 @@ void Subscription::Step(Happened happened) {
   if (sink_ == nullptr) return;
   if (!Absorb(happened)) return;
   if (happened.log_read.has_value()) {
-    return Deliver(*std::move(happened.log_read));
+    Deliver(*std::move(happened.log_read));
+  } else {
+    Advance();
   }
-  Advance();
+  if (!reading_) EndTurn();
+}
+
+void Subscription::EndTurn() {
+  if (std::exchange(turn_bytes_, 0) > 0) sink_->EndTurn();
 }
 
 bool Subscription::Absorb(Happened& happened) {
@@ -206,6 +212,8 @@ void Subscription::Advance() {
                  .millis_behind_latest = std::max<int64_t>(1, millis_behind_)},
                 {});
   }
+  turn_bytes_ = sink_->TakeTurn();
+  if (turn_bytes_ == 0) return;
   FollowShard();
   reads_unconfirmed_ =
       context_.replicas != nullptr &&
@@ -239,7 +247,8 @@ void Subscription::FollowGroup() {
 }
 
 RunLimits Subscription::EventLimits() const {
-  return {kGetRecordsMax, context_.room->EventBytes(prompt_bytes_),
+  return {kGetRecordsMax,
+          std::min(turn_bytes_, context_.room->EventBytes(prompt_bytes_)),
           sink_->accepts_blocks()};
 }
 
@@ -418,6 +427,7 @@ void Subscription::Send(ShardRead read, std::vector<ChildShard> children) {
   sent_any_ = true;
   last_sent_at_ = context_.clock->MonotonicNow();
   writing_ = true;
+  turn_bytes_ = 0;
   sink_->Write(std::move(event));
 }
 
@@ -475,6 +485,7 @@ bool Subscription::HeartbeatDue() const {
 }
 
 void Subscription::End(absl::Status status) {
+  EndTurn();
   if (waiting_) {
     context_.tails->StopWaiting(awaited_, this);
     waiting_ = false;

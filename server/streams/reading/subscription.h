@@ -11,6 +11,7 @@
 #define TRIREME_SERVER_STREAMS_READING_SUBSCRIPTION_H_
 
 #include <cstdint>
+#include <limits>
 #include <memory>
 #include <optional>
 
@@ -52,6 +53,10 @@ class SubscriptionSink {
   virtual absl::Duration gather() const { return absl::ZeroDuration(); }
   // Whether an event may have the form kBlocks.
   virtual bool accepts_blocks() const { return false; }
+  // The most bytes that the next event may have. With 0, the subscription reads
+  // nothing until Subscription::OnTurn. A turn ends with Write or EndTurn.
+  virtual size_t TakeTurn() { return std::numeric_limits<size_t>::max(); }
+  virtual void EndTurn() {}
   // The size of the copy that Write makes of the records; 0: it makes none.
   virtual uint64_t CopiedBytes(const RecordRun& /*records*/) const { return 0; }
   // Why the subscriber may not have the next event; asked before each.
@@ -94,6 +99,8 @@ class Subscription : public TailWaiter,
   // Ends it unless its caller may still subscribe, and its replica is not
   // stale.
   void Recheck();
+  // The sink has a turn for it now.
+  void OnTurn() { StepAgain(); }
 
   // TailWaiter
   void OnTail() override;
@@ -122,6 +129,7 @@ class Subscription : public TailWaiter,
   // Why the call should end, if it should.
   void DecideEnding(Happened& happened);
   void Advance();
+  void EndTurn();
   // So that new records are heard of soon, wherever the shard is.
   void FollowGroup();
   // Takes the stream as it is now; the shard may have moved meanwhile.
@@ -159,8 +167,8 @@ class Subscription : public TailWaiter,
   std::optional<ShardPosition> position_;
   std::optional<Following> following_;  // While there is a position.
   std::shared_ptr<void> followed_;      // See ShardReader::Follow.
-  absl::Duration ends_at_;    // Monotonic.
-  std::optional<Rate> rate_;  // None: no limit.
+  absl::Duration ends_at_;              // Monotonic.
+  std::optional<Rate> rate_;            // None: no limit.
   TokenBucket pushed_;
   absl::Duration last_sent_at_;
   bool sent_any_ = false;
@@ -168,6 +176,7 @@ class Subscription : public TailWaiter,
   EventRoom::Share held_;         // By the event that is being written.
   EventRoom::Share reservation_;  // For the next event.
   uint64_t prompt_bytes_ = 0;     // Sent since the last slow write.
+  size_t turn_bytes_ = 0;         // From TakeTurn. 0: it has no turn.
   bool waits_for_room_ = false;
   bool has_taken_records_ = false;  // The subscriber has read an event of some.
   bool watches_stall_ = false;      // The timer of WatchForStall is set.
@@ -176,9 +185,9 @@ class Subscription : public TailWaiter,
   std::optional<absl::Duration> lags_since_;
   uint64_t placement_version_ = 0;  // When `followed_` was made.
   bool reads_unconfirmed_ = false;  // Replicas::IsUnconfirmed before the read.
-  bool reading_ = false;   // From the shard log, on the pool.
-  bool waiting_ = false;   // Registered with the tails.
-  ShardKey awaited_;       // For this, then.
+  bool reading_ = false;            // From the shard log, on the pool.
+  bool waiting_ = false;            // Registered with the tails.
+  ShardKey awaited_;                // For this, then.
   // The last record of a closed shard may be applied here before the meta
   // group's replica knows its children, or where it has moved.
   Backoff catch_up_backoff_{absl::Milliseconds(2), absl::Milliseconds(100)};

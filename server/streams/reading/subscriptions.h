@@ -8,11 +8,9 @@
 
 #include <cstddef>
 #include <memory>
-#include <vector>
 
-#include "absl/base/thread_annotations.h"
 #include "absl/status/statusor.h"
-#include "absl/synchronization/mutex.h"
+#include "server/streams/reading/open_calls.h"
 #include "server/streams/reading/subscription.h"
 
 namespace trireme {
@@ -20,7 +18,7 @@ namespace trireme {
 class Subscriptions {
  public:
   Subscriptions(const SubscriptionContext& context, size_t count_max)
-      : context_(context), count_max_(count_max) {}
+      : context_(context), all_("subscriptions", count_max) {}
 
   // A subscription that waits for its Begin. Overloaded when there are too
   // many, Unavailable once stopping.
@@ -36,17 +34,8 @@ class Subscriptions {
   size_t count() const;
 
  private:
-  // Drops those that are gone; their number bounds the vector.
-  void Prune() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-
-  // Set at construction.
-  const SubscriptionContext context_;
-  const size_t count_max_;
-
-  mutable absl::Mutex mu_;
-  std::vector<std::weak_ptr<Subscription>> all_ ABSL_GUARDED_BY(mu_);
-  size_t prune_at_ ABSL_GUARDED_BY(mu_) = 64;
-  bool stopping_ ABSL_GUARDED_BY(mu_) = false;
+  const SubscriptionContext context_;  // Set at construction.
+  OpenCalls<Subscription> all_;
 };
 
 }  // namespace trireme

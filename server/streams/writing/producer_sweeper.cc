@@ -1,10 +1,13 @@
 #include "server/streams/writing/producer_sweeper.h"
 
 #include <algorithm>
+#include <functional>
+#include <map>
 #include <optional>
 #include <vector>
 
 #include "server/base/api/replica_tasks.h"
+#include "server/streams/consumers/relay_plan.h"
 #include "storage/shards/shard_commands.h"
 #include "trireme/internal/command.pb.h"
 
@@ -41,6 +44,23 @@ Producers::SweepRules SweepRulesFor(const Producers::Memory& memory,
   return rules;
 }
 
+// A relay that has been down for days resumes with the numbers in its plans.
+std::function<int64_t(StreamId)> KeptForRelays(const StateMachine& state,
+                                               const Replicas& replicas) {
+  // This node may lack the newest plans.
+  if (replicas.StalenessOf(kMetaGroup) > kStalenessMax)
+    return [](StreamId) { return int64_t{0}; };
+  using PlanTimes = std::map<std::string, int64_t>;
+  return [&state, oldest = std::optional<PlanTimes>()](StreamId id) mutable {
+    if (!oldest.has_value()) oldest = OldestPlannedOutputs(state.leases());
+    const auto stream = state.catalog().Find(id);
+    if (stream == nullptr || !oldest->contains(stream->name)) return INT64_MAX;
+    // The plan's time is from another node's clock.
+    return std::max(oldest->at(stream->name), kProducerIdleMaxMs) -
+           kProducerIdleMaxMs;
+  };
+}
+
 }  // namespace
 
 void ProducerSweeper::Sweep(StateMachine& state, Replicas& replicas,
@@ -58,7 +78,8 @@ void ProducerSweeper::Sweep(StateMachine& state, Replicas& replicas,
         groups.emplace_back(number);
     });
   }
-  const Producers::SweepRules rules = SweepRulesFor(memory, bytes_max_, time);
+  Producers::SweepRules rules = SweepRulesFor(memory, bytes_max_, time);
+  rules.kept_since_ms = KeptForRelays(state, replicas);
   const bool is_short = rules.active_share < 1 || rules.summary_share < 1;
   for (const GroupId group : groups) {
     // A node that knows no leader may have heard no clock but its own.

@@ -41,7 +41,8 @@ target_link_libraries(node_swarm PRIVATE trireme_node_sim trireme_warnings
 target_link_options(node_swarm PRIVATE LINKER:-z,now)
 trireme_seldom_called(trireme_node_sim node_swarm)
 trireme_link_first(node_swarm ${hot_libraries} trireme_sim_machine
-                   trireme_records trireme_data_path trireme_delivery_path)
+                   trireme_records trireme_data_path trireme_consume_path
+                   trireme_delivery_path)
 
 # The short set, in two halves that can run concurrently.
 set(seeds 150)

@@ -136,7 +136,7 @@ class GetClusterStatusRequest(_message.Message):
     def __init__(self, without_placement: bool = ...) -> None: ...
 
 class GetClusterStatusResponse(_message.Message):
-    __slots__ = ["answered_by", "cells", "cluster_id", "cluster_name", "groups", "last_backup", "lets_strangers_in", "master_keys", "moved_shards", "nodes", "open_shard_count", "problems", "stream_count", "unprotected_streams", "waiting_nodes"]
+    __slots__ = ["answered_by", "cells", "cluster_id", "cluster_name", "groups", "last_backup", "lets_strangers_in", "master_keys", "moved_shards", "nodes", "open_shard_count", "problems", "stalled_workers", "stream_count", "unprotected_streams", "waiting_nodes"]
     ANSWERED_BY_FIELD_NUMBER: _ClassVar[int]
     CELLS_FIELD_NUMBER: _ClassVar[int]
     CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
@@ -149,6 +149,7 @@ class GetClusterStatusResponse(_message.Message):
     NODES_FIELD_NUMBER: _ClassVar[int]
     OPEN_SHARD_COUNT_FIELD_NUMBER: _ClassVar[int]
     PROBLEMS_FIELD_NUMBER: _ClassVar[int]
+    STALLED_WORKERS_FIELD_NUMBER: _ClassVar[int]
     STREAM_COUNT_FIELD_NUMBER: _ClassVar[int]
     UNPROTECTED_STREAMS_FIELD_NUMBER: _ClassVar[int]
     WAITING_NODES_FIELD_NUMBER: _ClassVar[int]
@@ -164,10 +165,11 @@ class GetClusterStatusResponse(_message.Message):
     nodes: _containers.RepeatedCompositeFieldContainer[NodeStatus]
     open_shard_count: int
     problems: ProblemList
+    stalled_workers: _containers.RepeatedCompositeFieldContainer[StalledWorker]
     stream_count: int
     unprotected_streams: _containers.RepeatedScalarFieldContainer[str]
     waiting_nodes: _containers.RepeatedCompositeFieldContainer[WaitingNodeStatus]
-    def __init__(self, nodes: _Optional[_Iterable[_Union[NodeStatus, _Mapping]]] = ..., groups: _Optional[_Iterable[_Union[GroupStatus, _Mapping]]] = ..., stream_count: _Optional[int] = ..., open_shard_count: _Optional[int] = ..., answered_by: _Optional[int] = ..., lets_strangers_in: bool = ..., cluster_name: _Optional[str] = ..., cluster_id: _Optional[str] = ..., waiting_nodes: _Optional[_Iterable[_Union[WaitingNodeStatus, _Mapping]]] = ..., cells: _Optional[_Iterable[_Union[CellStatus, _Mapping]]] = ..., moved_shards: _Optional[_Iterable[_Union[MovedShard, _Mapping]]] = ..., last_backup: _Optional[_Union[LastBackup, _Mapping]] = ..., master_keys: _Optional[_Union[MasterKeyIds, _Mapping]] = ..., problems: _Optional[_Union[ProblemList, _Mapping]] = ..., unprotected_streams: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, nodes: _Optional[_Iterable[_Union[NodeStatus, _Mapping]]] = ..., groups: _Optional[_Iterable[_Union[GroupStatus, _Mapping]]] = ..., stream_count: _Optional[int] = ..., open_shard_count: _Optional[int] = ..., answered_by: _Optional[int] = ..., lets_strangers_in: bool = ..., cluster_name: _Optional[str] = ..., cluster_id: _Optional[str] = ..., waiting_nodes: _Optional[_Iterable[_Union[WaitingNodeStatus, _Mapping]]] = ..., cells: _Optional[_Iterable[_Union[CellStatus, _Mapping]]] = ..., moved_shards: _Optional[_Iterable[_Union[MovedShard, _Mapping]]] = ..., last_backup: _Optional[_Union[LastBackup, _Mapping]] = ..., master_keys: _Optional[_Union[MasterKeyIds, _Mapping]] = ..., problems: _Optional[_Union[ProblemList, _Mapping]] = ..., unprotected_streams: _Optional[_Iterable[str]] = ..., stalled_workers: _Optional[_Iterable[_Union[StalledWorker, _Mapping]]] = ...) -> None: ...
 
 class GroupLoad(_message.Message):
     __slots__ = ["group_id", "load_after", "load_before"]
@@ -450,6 +452,20 @@ class ShardPlacement(_message.Message):
     shard_id: str
     stream_name: str
     def __init__(self, stream_name: _Optional[str] = ..., shard_id: _Optional[str] = ..., group_id: _Optional[int] = ...) -> None: ...
+
+class StalledWorker(_message.Message):
+    __slots__ = ["group_name", "shard_id", "stalled_ms", "stream_name", "worker_id"]
+    GROUP_NAME_FIELD_NUMBER: _ClassVar[int]
+    SHARD_ID_FIELD_NUMBER: _ClassVar[int]
+    STALLED_MS_FIELD_NUMBER: _ClassVar[int]
+    STREAM_NAME_FIELD_NUMBER: _ClassVar[int]
+    WORKER_ID_FIELD_NUMBER: _ClassVar[int]
+    group_name: str
+    shard_id: str
+    stalled_ms: int
+    stream_name: str
+    worker_id: str
+    def __init__(self, stream_name: _Optional[str] = ..., group_name: _Optional[str] = ..., worker_id: _Optional[str] = ..., shard_id: _Optional[str] = ..., stalled_ms: _Optional[int] = ...) -> None: ...
 
 class StateDifference(_message.Message):
     __slots__ = ["part", "shard_id", "stream_id", "stream_name"]

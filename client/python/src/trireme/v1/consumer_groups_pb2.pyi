@@ -348,15 +348,41 @@ class ShardPosition(_message.Message):
     timestamp: _timestamp_pb2.Timestamp
     def __init__(self, kind: _Optional[_Union[ShardPosition.Kind, str]] = ..., timestamp: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., sequence_number: _Optional[str] = ..., sub_sequence_number: _Optional[int] = ...) -> None: ...
 
+class SkipRecordRequest(_message.Message):
+    __slots__ = ["group_name", "sequence_number", "stream_arn", "stream_id", "stream_name", "sub_sequence_number"]
+    GROUP_NAME_FIELD_NUMBER: _ClassVar[int]
+    SEQUENCE_NUMBER_FIELD_NUMBER: _ClassVar[int]
+    STREAM_ARN_FIELD_NUMBER: _ClassVar[int]
+    STREAM_ID_FIELD_NUMBER: _ClassVar[int]
+    STREAM_NAME_FIELD_NUMBER: _ClassVar[int]
+    SUB_SEQUENCE_NUMBER_FIELD_NUMBER: _ClassVar[int]
+    group_name: str
+    sequence_number: str
+    stream_arn: str
+    stream_id: str
+    stream_name: str
+    sub_sequence_number: int
+    def __init__(self, stream_name: _Optional[str] = ..., stream_arn: _Optional[str] = ..., stream_id: _Optional[str] = ..., group_name: _Optional[str] = ..., sequence_number: _Optional[str] = ..., sub_sequence_number: _Optional[int] = ...) -> None: ...
+
+class SkipRecordResponse(_message.Message):
+    __slots__ = ["shard_id"]
+    SHARD_ID_FIELD_NUMBER: _ClassVar[int]
+    shard_id: str
+    def __init__(self, shard_id: _Optional[str] = ...) -> None: ...
+
 class WorkerDescription(_message.Message):
-    __slots__ = ["bytes_per_second", "lease_count", "worker_id"]
+    __slots__ = ["bytes_per_second", "lease_count", "stalled_ms", "stalled_shard_id", "worker_id"]
     BYTES_PER_SECOND_FIELD_NUMBER: _ClassVar[int]
     LEASE_COUNT_FIELD_NUMBER: _ClassVar[int]
+    STALLED_MS_FIELD_NUMBER: _ClassVar[int]
+    STALLED_SHARD_ID_FIELD_NUMBER: _ClassVar[int]
     WORKER_ID_FIELD_NUMBER: _ClassVar[int]
     bytes_per_second: int
     lease_count: int
+    stalled_ms: int
+    stalled_shard_id: str
     worker_id: str
-    def __init__(self, worker_id: _Optional[str] = ..., lease_count: _Optional[int] = ..., bytes_per_second: _Optional[int] = ...) -> None: ...
+    def __init__(self, worker_id: _Optional[str] = ..., lease_count: _Optional[int] = ..., bytes_per_second: _Optional[int] = ..., stalled_shard_id: _Optional[str] = ..., stalled_ms: _Optional[int] = ...) -> None: ...
 
 class WorkerHandle(_message.Message):
     __slots__ = ["group_number", "stream_number", "worker_id", "worker_number"]

@@ -68,6 +68,11 @@ class ConsumerGroupsStub(object):
                 request_serializer=trireme_dot_v1_dot_consumer__groups__pb2.ResetConsumerGroupShardRequest.SerializeToString,
                 response_deserializer=trireme_dot_v1_dot_consumer__groups__pb2.ResetConsumerGroupShardResponse.FromString,
                 )
+        self.SkipRecord = channel.unary_unary(
+                '/trireme.v1.ConsumerGroups/SkipRecord',
+                request_serializer=trireme_dot_v1_dot_consumer__groups__pb2.SkipRecordRequest.SerializeToString,
+                response_deserializer=trireme_dot_v1_dot_consumer__groups__pb2.SkipRecordResponse.FromString,
+                )
         self.DeleteConsumerGroup = channel.unary_unary(
                 '/trireme.v1.ConsumerGroups/DeleteConsumerGroup',
                 request_serializer=trireme_dot_v1_dot_consumer__groups__pb2.DeleteConsumerGroupRequest.SerializeToString,
@@ -176,6 +181,17 @@ class ConsumerGroupsServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def SkipRecord(self, request, context):
+        """Makes the group leave out one record that it has not processed yet. The
+        shard's worker starts it again from its checkpoint, and the other shards
+        continue. It fails with `InvalidArgumentException` if the record is not
+        after the checkpoint or the group has not reached its shard, and with
+        `LimitExceededException` if the shard has 100 such records.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def DeleteConsumerGroup(self, request, context):
         """Deletes a group and its checkpoints. It fails with `ResourceInUseException`
         while the group has workers.
@@ -236,6 +252,11 @@ def add_ConsumerGroupsServicer_to_server(servicer, server):
                     servicer.ResetConsumerGroupShard,
                     request_deserializer=trireme_dot_v1_dot_consumer__groups__pb2.ResetConsumerGroupShardRequest.FromString,
                     response_serializer=trireme_dot_v1_dot_consumer__groups__pb2.ResetConsumerGroupShardResponse.SerializeToString,
+            ),
+            'SkipRecord': grpc.unary_unary_rpc_method_handler(
+                    servicer.SkipRecord,
+                    request_deserializer=trireme_dot_v1_dot_consumer__groups__pb2.SkipRecordRequest.FromString,
+                    response_serializer=trireme_dot_v1_dot_consumer__groups__pb2.SkipRecordResponse.SerializeToString,
             ),
             'DeleteConsumerGroup': grpc.unary_unary_rpc_method_handler(
                     servicer.DeleteConsumerGroup,
@@ -423,6 +444,23 @@ class ConsumerGroups(object):
         return grpc.experimental.unary_unary(request, target, '/trireme.v1.ConsumerGroups/ResetConsumerGroupShard',
             trireme_dot_v1_dot_consumer__groups__pb2.ResetConsumerGroupShardRequest.SerializeToString,
             trireme_dot_v1_dot_consumer__groups__pb2.ResetConsumerGroupShardResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def SkipRecord(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/trireme.v1.ConsumerGroups/SkipRecord',
+            trireme_dot_v1_dot_consumer__groups__pb2.SkipRecordRequest.SerializeToString,
+            trireme_dot_v1_dot_consumer__groups__pb2.SkipRecordResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

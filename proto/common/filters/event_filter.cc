@@ -1,4 +1,4 @@
-#include "client/internal/batch/event_filter.h"
+#include "proto/common/filters/event_filter.h"
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
@@ -7,19 +7,16 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "client/error.h"
-#include "client/internal/batch/event_pattern.h"
-#include "client/status_macros.h"
+#include "proto/common/filters/event_pattern.h"
 #include "proto/common/text/utf8.h"
 
-namespace trireme::client {
+namespace trireme {
 namespace {
 
 using Json = nlohmann::json;
 
 absl::Status RefuseFilter(absl::string_view message) {
-  return MakeError(absl::StatusCode::kInvalidArgument,
-                   "InvalidArgumentException", "EventFilter", message);
+  return absl::InvalidArgumentError(message);
 }
 
 // How deep brackets nest; of text that is JSON, what it is nested.
@@ -67,7 +64,9 @@ absl::StatusOr<EventPattern> ReadPattern(const std::string& text) {
     return RefuseFilter(absl::StrCat("is ", depth, " levels deep; at most ",
                                      EventFilter::kDepthMax, " are allowed"));
   }
-  CLIENT_ASSIGN_OR_RETURN(const Json json, ReadJson(text));
+  auto parsed = ReadJson(text);
+  if (!parsed.ok()) return parsed.status();
+  const Json json = *std::move(parsed);
   return EventPattern::Parse(json);
 }
 
@@ -104,13 +103,12 @@ void NestDottedNames(Json& value, size_t levels) {
     NestDottedNames(inner, value.is_object() ? levels - 1 : levels);
 }
 
-Json Metadata(const UserRecord& record) {
-  return {{"partitionKey", record.partition_key},
-          {"sequenceNumber", record.position.sequence_number},
-          {"subSequenceNumber", record.position.sub_sequence_number},
+Json Metadata(const FilteredRecord& record) {
+  return {{"partitionKey", std::string(record.partition_key)},
+          {"sequenceNumber", std::string(record.sequence_number)},
+          {"subSequenceNumber", record.sub_sequence_number},
           {"approximateArrivalTimestamp",
-           absl::ToDoubleSeconds(record.approximate_arrival_timestamp -
-                                 absl::UnixEpoch())}};
+           absl::ToDoubleSeconds(record.arrival - absl::UnixEpoch())}};
 }
 
 }  // namespace
@@ -144,10 +142,11 @@ absl::StatusOr<EventFilter> EventFilter::Parse(
   return EventFilter(std::move(read));
 }
 
-bool EventFilter::Matches(const UserRecord& record) const {
+bool EventFilter::Matches(const FilteredRecord& record) const {
   if (patterns_->all.empty()) return true;
   Json event = Metadata(record);
-  if (patterns_->read_data_text) event[EventPattern::kDataText] = record.data;
+  if (patterns_->read_data_text)
+    event[EventPattern::kDataText] = std::string(record.data);
   if (patterns_->read_data && DepthOf(record.data) <= kDepthMax) {
     Json data = Json::parse(record.data, nullptr, /*allow_exceptions=*/false);
     NestDottedNames(data, patterns_->depth - 1);
@@ -158,4 +157,4 @@ bool EventFilter::Matches(const UserRecord& record) const {
       [&event](const EventPattern& pattern) { return pattern.Matches(event); });
 }
 
-}  // namespace trireme::client
+}  // namespace trireme

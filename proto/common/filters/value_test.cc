@@ -1,4 +1,4 @@
-#include "client/internal/batch/value_test.h"
+#include "proto/common/filters/value_test.h"
 
 #include <algorithm>
 #include <clocale>
@@ -12,12 +12,10 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "client/error.h"
-#include "client/status_macros.h"
 #include "proto/common/text/address_range.h"
 #include "proto/common/text/utf8.h"
 
-namespace trireme::client {
+namespace trireme {
 namespace {
 
 using Json = nlohmann::json;
@@ -142,8 +140,9 @@ absl::StatusOr<TextPredicate> ParseText(const std::string& name,
 absl::StatusOr<ValuePredicate> ParseTextOperator(const std::string& name,
                                                  const Json& value,
                                                  const std::string& place) {
-  CLIENT_ASSIGN_OR_RETURN(const TextPredicate passes,
-                          ParseText(name, value, place));
+  auto parsed = ParseText(name, value, place);
+  if (!parsed.ok()) return parsed.status();
+  const TextPredicate passes = *std::move(parsed);
   return [passes](const Json& found) {
     return found.is_string() && passes(found.get_ref<const std::string&>());
   };
@@ -206,8 +205,9 @@ absl::StatusOr<ValuePredicate> ParseAnythingBut(const Json& value,
   for (size_t i = 0; i < list.size(); ++i) {
     const std::string at = given->is_array() ? ElementAt(inside, i) : inside;
     if (!name.empty()) {
-      CLIENT_ASSIGN_OR_RETURN(ValuePredicate text,
-                              ParseTextOperator(name, list[i], at));
+      auto parsed = ParseTextOperator(name, list[i], at);
+      if (!parsed.ok()) return parsed.status();
+      ValuePredicate text = *std::move(parsed);
       excluded.push_back(std::move(text));
     } else if (list[i].is_structured()) {
       return BadPattern(at, "must be a string or a number");
@@ -254,9 +254,7 @@ std::string ElementAt(const std::string& place, size_t i) {
 }
 
 absl::Status BadPattern(absl::string_view place, absl::string_view message) {
-  return MakeError(absl::StatusCode::kInvalidArgument,
-                   "InvalidArgumentException", "EventFilter",
-                   absl::StrCat(place, ": ", message));
+  return absl::InvalidArgumentError(absl::StrCat(place, ": ", message));
 }
 
 absl::StatusOr<ValueTest> ValueTest::Parse(const Json& element,
@@ -272,9 +270,10 @@ absl::StatusOr<ValueTest> ValueTest::Parse(const Json& element,
                             " fields; an operator must have exactly one"));
   }
   const std::string name = element.begin().key();
-  CLIENT_ASSIGN_OR_RETURN(
-      Predicate passes,
-      ParseOperator(name, element.front(), absl::StrCat(place, ".", name)));
+  auto parsed =
+      ParseOperator(name, element.front(), absl::StrCat(place, ".", name));
+  if (!parsed.ok()) return parsed.status();
+  Predicate passes = *std::move(parsed);
   return ValueTest(std::move(passes));
 }
 
@@ -282,4 +281,4 @@ bool ValueTest::Passes(const Json* value) const {
   return (value != nullptr && HasScalar(*value, passes_)) != asks_for_absence();
 }
 
-}  // namespace trireme::client
+}  // namespace trireme

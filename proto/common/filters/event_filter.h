@@ -1,26 +1,37 @@
-// Which records a batch function is called with: patterns of the kind that
+// Which records a reader gets: patterns of the kind that
 // event buses use, matched against a record as a JSON object:
 //
 //   {"partitionKey": "k", "sequenceNumber": "4967...",
 //    "subSequenceNumber": 0, "approximateArrivalTimestamp": 1700000000.123,
 //    "data": <the record's data>}
 //
-// docs/guides/batch-processing.md#filters describes the patterns.
+// docs/guides/consuming.md#filter-records describes the patterns.
 //
 // Immutable; any thread.
-#ifndef TRIREME_CLIENT_INTERNAL_BATCH_EVENT_FILTER_H_
-#define TRIREME_CLIENT_INTERNAL_BATCH_EVENT_FILTER_H_
+#ifndef TRIREME_PROTO_COMMON_FILTERS_EVENT_FILTER_H_
+#define TRIREME_PROTO_COMMON_FILTERS_EVENT_FILTER_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
 #include "absl/types/span.h"
-#include "client/user_record.h"
 
-namespace trireme::client {
+namespace trireme {
+
+// The fields that a pattern can test.
+struct FilteredRecord {
+  absl::string_view partition_key;
+  absl::string_view sequence_number;
+  uint64_t sub_sequence_number = 0;
+  absl::Time arrival;
+  absl::string_view data;
+};
 
 class EventFilter {
  public:
@@ -29,12 +40,12 @@ class EventFilter {
   static constexpr size_t kDepthMax = 64;         // Of patterns and of data.
 
   // A record passes if it matches one of the patterns, or if there are none.
-  // Errors: InvalidArgument (InvalidArgumentException) that names the pattern
+  // Errors: InvalidArgument that names the pattern
   // and the place in it, such as `filters[1]: data.price[0].numeric: ...`.
   static absl::StatusOr<EventFilter> Parse(
       absl::Span<const std::string> patterns);
 
-  bool Matches(const UserRecord& record) const;
+  bool Matches(const FilteredRecord& record) const;
 
  private:
   struct Patterns;
@@ -45,6 +56,6 @@ class EventFilter {
   std::shared_ptr<const Patterns> patterns_;
 };
 
-}  // namespace trireme::client
+}  // namespace trireme
 
-#endif  // TRIREME_CLIENT_INTERNAL_BATCH_EVENT_FILTER_H_
+#endif  // TRIREME_PROTO_COMMON_FILTERS_EVENT_FILTER_H_

@@ -1,8 +1,8 @@
 // One pattern of a filter, read into tests
-// (client/internal/batch/event_filter.h says what a pattern may be). Not for
+// (proto/common/filters/event_filter.h says what a pattern may be). Not for
 // programs: it shows the JSON library.
-#ifndef TRIREME_CLIENT_INTERNAL_BATCH_EVENT_PATTERN_H_
-#define TRIREME_CLIENT_INTERNAL_BATCH_EVENT_PATTERN_H_
+#ifndef TRIREME_PROTO_COMMON_FILTERS_EVENT_PATTERN_H_
+#define TRIREME_PROTO_COMMON_FILTERS_EVENT_PATTERN_H_
 
 #include <cstddef>
 #include <memory>
@@ -11,7 +11,7 @@
 
 #include "absl/status/statusor.h"
 
-namespace trireme::client {
+namespace trireme {
 
 class EventPattern {
  public:
@@ -41,6 +41,6 @@ class EventPattern {
   std::shared_ptr<const Fields> fields_;
 };
 
-}  // namespace trireme::client
+}  // namespace trireme
 
-#endif  // TRIREME_CLIENT_INTERNAL_BATCH_EVENT_PATTERN_H_
+#endif  // TRIREME_PROTO_COMMON_FILTERS_EVENT_PATTERN_H_

@@ -1,31 +1,26 @@
+#include "proto/common/filters/event_filter.h"
+
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "client/error.h"
-#include "client/internal/batch/event_filter.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace trireme::client {
+namespace trireme {
 namespace {
 
 using ::testing::HasSubstr;
 
-UserRecord RecordWith(const std::string& data) {
-  UserRecord record;
-  record.position = {std::string(56, '7'), 0};
-  record.approximate_arrival_timestamp = absl::FromUnixSeconds(1'700'000'000);
-  record.partition_key = "orders-7";
-  record.data = data;
-  return record;
+FilteredRecord RecordWith(absl::string_view data) {
+  static const std::string kNumber(56, '7');
+  return {"orders-7", kNumber, 0, absl::FromUnixSeconds(1'700'000'000), data};
 }
 
 std::string RefusalOf(const std::vector<std::string>& patterns) {
   const auto filter = EventFilter::Parse(patterns);
   if (filter.ok()) return "";
   EXPECT_EQ(filter.status().code(), absl::StatusCode::kInvalidArgument);
-  EXPECT_EQ(Reason(filter.status()), "InvalidArgumentException");
   return std::string(filter.status().message());
 }
 
@@ -324,4 +319,4 @@ TEST(EventFilterTest, LimitsOfPatterns) {
 }
 
 }  // namespace
-}  // namespace trireme::client
+}  // namespace trireme

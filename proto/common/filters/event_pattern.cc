@@ -1,4 +1,4 @@
-#include "client/internal/batch/event_pattern.h"
+#include "proto/common/filters/event_pattern.h"
 
 #include <algorithm>
 #include <iterator>
@@ -9,10 +9,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "client/internal/batch/value_test.h"
-#include "client/status_macros.h"
+#include "proto/common/filters/value_test.h"
 
-namespace trireme::client {
+namespace trireme {
 
 using Json = nlohmann::json;
 
@@ -63,9 +62,9 @@ absl::StatusOr<std::vector<SharedFields>> ReadOr(const Json& alternatives,
   }
   std::vector<SharedFields> read;
   for (size_t i = 0; i < alternatives.size(); ++i) {
-    CLIENT_ASSIGN_OR_RETURN(
-        SharedFields fields,
-        ReadFields(alternatives[i], ElementAt(place, i), top));
+    auto parsed = ReadFields(alternatives[i], ElementAt(place, i), top);
+    if (!parsed.ok()) return parsed.status();
+    SharedFields fields = *std::move(parsed);
     read.push_back(std::move(fields));
   }
   return read;
@@ -83,7 +82,9 @@ absl::StatusOr<Fields::Field> ReadField(const std::string& name,
   Fields::Field field = {name};
   field.required = top;
   if (value.is_object()) {
-    CLIENT_ASSIGN_OR_RETURN(field.inside, ReadFields(value, place, false));
+    auto parsed = ReadFields(value, place, false);
+    if (!parsed.ok()) return parsed.status();
+    field.inside = *std::move(parsed);
     return field;
   }
   if (!value.is_array()) {
@@ -93,8 +94,9 @@ absl::StatusOr<Fields::Field> ReadField(const std::string& name,
     return BadPattern(place, "is an empty list, which matches nothing");
   if (top && name == kData) field.name = EventPattern::kDataText;
   for (size_t i = 0; i < value.size(); ++i) {
-    CLIENT_ASSIGN_OR_RETURN(ValueTest test,
-                            ValueTest::Parse(value[i], ElementAt(place, i)));
+    auto parsed = ValueTest::Parse(value[i], ElementAt(place, i));
+    if (!parsed.ok()) return parsed.status();
+    ValueTest test = *std::move(parsed);
     field.tests.push_back(std::move(test));
   }
   return field;
@@ -126,8 +128,9 @@ absl::Status AddField(const std::string& path, const Json& value,
   Json nested = value;
   if (name != path)
     nested = Json::object({{path.substr(name.size() + 1), value}});
-  CLIENT_ASSIGN_OR_RETURN(Fields::Field field,
-                          ReadField(name, nested, Inside(place, name), top));
+  auto parsed = ReadField(name, nested, Inside(place, name), top);
+  if (!parsed.ok()) return parsed.status();
+  Fields::Field field = *std::move(parsed);
   Merge(std::move(field), fields);
   return absl::OkStatus();
 }
@@ -140,11 +143,13 @@ absl::StatusOr<SharedFields> ReadFields(const Json& pattern,
   auto fields = std::make_shared<Fields>();
   for (const auto& [name, value] : pattern.items()) {
     if (name == kOr) {
-      CLIENT_ASSIGN_OR_RETURN(std::vector<SharedFields> any,
-                              ReadOr(value, Inside(place, name), top));
+      auto parsed = ReadOr(value, Inside(place, name), top);
+      if (!parsed.ok()) return parsed.status();
+      std::vector<SharedFields> any = *std::move(parsed);
       fields->any.push_back(std::move(any));
     } else {
-      CLIENT_RETURN_IF_ERROR(AddField(name, value, place, top, fields.get()));
+      absl::Status added = AddField(name, value, place, top, fields.get());
+      if (!added.ok()) return added;
     }
   }
   return SharedFields(std::move(fields));
@@ -235,7 +240,9 @@ bool Reads(const Fields& fields, absl::string_view name) {
 }  // namespace
 
 absl::StatusOr<EventPattern> EventPattern::Parse(const Json& pattern) {
-  CLIENT_ASSIGN_OR_RETURN(SharedFields fields, ReadFields(pattern, "", true));
+  auto parsed = ReadFields(pattern, "", true);
+  if (!parsed.ok()) return parsed.status();
+  SharedFields fields = *std::move(parsed);
   return EventPattern(std::move(fields));
 }
 
@@ -251,4 +258,4 @@ bool EventPattern::reads_data_text() const {
   return Reads(*fields_, kDataText);
 }
 
-}  // namespace trireme::client
+}  // namespace trireme

@@ -1,8 +1,8 @@
 // What an element of a list in a pattern asks of one value of a record
-// (client/internal/batch/event_filter.h). Not for programs: it shows the JSON
+// (proto/common/filters/event_filter.h). Not for programs: it shows the JSON
 // library.
-#ifndef TRIREME_CLIENT_INTERNAL_BATCH_VALUE_TEST_H_
-#define TRIREME_CLIENT_INTERNAL_BATCH_VALUE_TEST_H_
+#ifndef TRIREME_PROTO_COMMON_FILTERS_VALUE_TEST_H_
+#define TRIREME_PROTO_COMMON_FILTERS_VALUE_TEST_H_
 
 #include <functional>
 #include <nlohmann/json.hpp>
@@ -13,7 +13,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 
-namespace trireme::client {
+namespace trireme {
 
 // InvalidArgument, `place: message`.
 absl::Status BadPattern(absl::string_view place, absl::string_view message);
@@ -41,6 +41,6 @@ class ValueTest {
   Predicate passes_;  // Null: {"exists": false}.
 };
 
-}  // namespace trireme::client
+}  // namespace trireme
 
-#endif  // TRIREME_CLIENT_INTERNAL_BATCH_VALUE_TEST_H_
+#endif  // TRIREME_PROTO_COMMON_FILTERS_VALUE_TEST_H_

@@ -1,0 +1,38 @@
+#include "server/streams/consuming/strand.h"
+
+namespace trireme {
+
+void Strand::Post(Job job) {
+  {
+    const absl::MutexLock lock(&mu_);
+    jobs_.push_back(std::move(job));
+    if (std::exchange(is_running_, true)) return;
+  }
+  // A job may release the last other reference.
+  const std::shared_ptr<Strand> self = shared_from_this();
+  for (std::deque<Job> jobs;; jobs.clear()) {
+    {
+      const absl::MutexLock lock(&mu_);
+      jobs.swap(jobs_);
+      is_running_ = !jobs.empty();
+      if (!is_running_) return;
+    }
+    for (Job& next : jobs) next();
+    after_jobs_();
+  }
+}
+
+void Strand::PostFromPool(Job job) {
+  pool_->Schedule([self = shared_from_this(), job = std::move(job)]() mutable {
+    self->Post(std::move(job));
+  });
+}
+
+Task<> Strand::Enter() {
+  const auto begin = [this](Resume<> resume) {
+    PostFromPool(std::move(resume));
+  };
+  co_await Suspend(begin);
+}
+
+}  // namespace trireme
