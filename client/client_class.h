@@ -45,6 +45,7 @@
 #include "trireme/v1/channels.pb.h"
 #include "trireme/v1/cluster.pb.h"
 #include "trireme/v1/consumer_groups.pb.h"
+#include "trireme/v1/inspection.pb.h"
 #include "trireme/v1/queues.pb.h"
 #include "trireme/v1/records.pb.h"
 #include "trireme/v1/schemas.pb.h"
@@ -221,6 +222,9 @@ class Client {
   // Moves the checkpoint of one shard.
   absl::StatusOr<v1::ResetConsumerGroupShardResponse> ResetConsumerGroupShard(
       const v1::ResetConsumerGroupShardRequest& request);
+  // The group's workers leave this record out.
+  absl::StatusOr<v1::SkipRecordResponse> SkipRecord(
+      const v1::SkipRecordRequest& request);
   absl::Status DeleteConsumerGroup(absl::string_view stream,
                                    absl::string_view group);
 
@@ -251,6 +255,9 @@ class Client {
   // The same, and it reuses the memory of `response`.
   absl::Status GetRecords(v1::GetRecordsRequest request,
                           v1::GetRecordsResponse* response);
+  // One page of a search. Repeat it with the cursor until it is complete.
+  absl::StatusOr<v1::SearchRecordsResponse> SearchRecords(
+      const v1::SearchRecordsRequest& request);
 
   // --- who may call (access.proto) ---
   // JSON as IAM has it. True: there was no such user.

@@ -13,6 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "client/producer_record.h"
 #include "client/user_record.h"
 
 namespace trireme::client {
@@ -130,6 +131,12 @@ class RecordProcessor {
     (void)checkpointer;
     return absl::OkStatus();
   }
+  // All records before ReadingOptions::until or until_end were given, so finish
+  // them. OnHandOff follows. An error: it is called again, as Process is.
+  virtual absl::Status OnReadEnd(Checkpointer& checkpointer) {
+    (void)checkpointer;
+    return absl::OkStatus();
+  }
   // The lease goes to another worker, or the consumer stops: the last chance to
   // finish what is begun and to checkpoint it. Nothing is called after it.
   virtual void OnHandOff(Checkpointer& checkpointer) { (void)checkpointer; }
@@ -140,6 +147,22 @@ class RecordProcessor {
 
 using RecordProcessorFactory =
     std::function<std::unique_ptr<RecordProcessor>(const ShardLease&)>;
+
+// What a RecordHandler gets besides the record.
+struct RecordContext {
+  const ShardLease& lease;
+  absl::Duration behind_latest;  // As in RecordBatch.
+  int attempt = 1;
+  // Append the records for ConsumerOptions::output_stream_name. They are
+  // written exactly once if the handler returns OK. An empty partition key
+  // stands for that of the input.
+  std::vector<ProducerRecord> outputs = {};
+};
+
+// Processes one record. The threads of all shards call it concurrently. After
+// an error it gets the same record again (see ConsumerOptions::max_attempts).
+using RecordHandler =
+    std::function<absl::Status(const UserRecord&, RecordContext&)>;
 
 }  // namespace trireme::client
 

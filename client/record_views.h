@@ -15,6 +15,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "client/user_record.h"
+#include "trireme/v1/consume.pb.h"
 #include "trireme/v1/records.pb.h"
 
 namespace trireme::client {
@@ -86,6 +87,8 @@ class RecordViews {
   // (CorruptBlock), which leaves no records.
   absl::Status Assign(const v1::GetRecordsResponse& response);
   absl::Status Assign(const v1::SubscribeToShardEvent& response);
+  // It leaves out the `user_records`.
+  absl::Status Assign(const v1::ConsumeBatch& response);
 
   bool empty() const { return views_.empty(); }
   size_t size() const { return views_.size(); }

@@ -307,6 +307,7 @@ int RunTrireme(std::vector<std::string> arguments, Console& console,
   AddPutCommand(app, session);
   AddGetCommand(app, session);
   AddTailCommand(app, session);
+  AddSearchCommand(app, session);
   AddClusterCommands(app, session);
   AddKeyCommands(app, session);
   AddRoleCommands(app, session);

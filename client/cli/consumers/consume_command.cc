@@ -23,6 +23,7 @@
 #include "client/cli/output/worker_errors.h"
 #include "client/cli/session/commands.h"
 #include "client/cli/session/freed_memory.h"
+#include "client/cli/session/reading_options.h"
 #include "client/consumer.h"
 #include "proto/common/processes/child_process.h"
 #include "proto/common/text/control_characters.h"
@@ -113,7 +114,7 @@ class Consumption {
       Summarize(metrics, absl::Now() - start);
     }
     // Told by shard.
-    if (result.ok() && not_checkpointed_at_end_ > 0) return kExitFailed;
+    if (result.ok() && has_unfinished_) return kExitFailed;
     return result.ok() ? static_cast<int>(kExitOk) : session_.Fail(result);
   }
 
@@ -172,9 +173,12 @@ class Consumption {
   void OnNotCheckpointed(uint64_t records) {
     not_checkpointed_ += records;
     // Else others have them again by now.
-    if (session_.interrupt().cancelled() || gave_up_.cancelled()) {
-      not_checkpointed_at_end_ += records;
-    }
+    if (IsEnding()) has_unfinished_ = true;
+  }
+  bool IsEnding() const {
+    const client::ReadingOptions& reading = options_.consumer.reading;
+    return session_.interrupt().cancelled() || gave_up_.cancelled() ||
+           reading.until_end || reading.until <= absl::Now();
   }
   void GiveUp(const absl::Status& why) {
     {
@@ -225,7 +229,7 @@ class Consumption {
 
   std::atomic<uint64_t> acknowledged_ = 0;
   std::atomic<uint64_t> not_checkpointed_ = 0;  // Of these.
-  std::atomic<uint64_t> not_checkpointed_at_end_ = 0;
+  std::atomic<bool> has_unfinished_ = false;
   std::atomic<uint64_t> restarts_ = 0;
 
   absl::Mutex out_mu_;  // Standard output, which may block for long.
@@ -272,6 +276,7 @@ void WarnOfIgnored(const ConsumeOptions& options, absl::string_view from_name,
 }
 
 int ConsumeWithFunction(Session& session, ConsumeOptions& options) {
+  options.function.batches.filters = options.consumer.reading.filter.patterns;
   auto mapping = MappingOf(options.function);
   if (!mapping.ok()) {
     return session.FailUsage(std::string(mapping.status().message()));
@@ -310,6 +315,11 @@ int Consume(Session& session, ConsumeOptions& options) {
   options.program.command.front() = *program;
   options.program.hand_off_timeout = options.consumer.hand_off_timeout;
   if (options.ack == "read") options.program.ack = AckMode::kRead;
+  if (options.program.format.has_value() && options.ack != "read") {
+    return session.FailUsage(
+        "--format requires --ack read, because a program acknowledges the "
+        "records of the default format");
+  }
   if (options.restarts_max >= 0) {
     options.program.restarts_max = options.restarts_max;
   }
@@ -366,7 +376,7 @@ second Ctrl-C exits immediately. See docs/guides/consumer-groups.md.
 
 Examples:
   trireme consume orders --group billing -- ./worker.py
-  trireme consume orders --group copy --ack read -- cat
+  trireme consume orders --group copy --ack read --format raw --until end -- cat
   trireme consume orders --group audit --from 1h --worker-id audit-1 -- ./audit
   trireme consume orders --group billing --mapping file://mapping.json \
     --function -- python3 -m awslambdaric app.handler
@@ -379,7 +389,7 @@ void AddStallOptions(CLI::App& consume, client::ReadingOptions& reading) {
                     {absl::Seconds(2), absl::Hours(24 * 365)});
   AddDurationOption(consume, "--stall-timeout", reading.stall_timeout,
                     "After this long, also stop the program and release the "
-                    "shard to another worker [default: never]",
+                    "shard to another worker [default: 20m]",
                     {absl::Seconds(2), absl::Hours(24 * 365)});
 }
 
@@ -423,6 +433,12 @@ void AddConsumeCommand(CLI::App& app, Session& session) {
                    "its sequence number (lines), or once the program has read "
                    "it (read) [default: lines]")
       ->check(CLI::IsMember({"lines", "read"}));
+  AddFormatOption(*consume, options->program.format)
+      ->description(
+          "How the program gets each record, as for `trireme get`: "
+          "json, raw or a template. It requires --ack read");
+  AddFilterOptions(*consume, consumer.reading.filter);
+  AddUntilOption(*consume, consumer.reading);
   consume
       ->add_option(
           "--batch", options->program.records_max,
@@ -433,9 +449,10 @@ void AddConsumeCommand(CLI::App& app, Session& session) {
                    "Number of consecutive restarts without an acknowledgment "
                    "after which the worker fails [default: unlimited]")
       ->check(InRange(0, 1'000'000));
-  consume->add_flag("--poll", options->poll,
-                    "Poll with GetRecords instead of subscribing. An idle "
-                    "shard is polled once a second");
+  consume->add_flag(
+      "--poll", options->poll,
+      "Read an idle shard only once a second, with the permission "
+      "of GetRecords instead of SubscribeToShard");
   consume->add_flag(
       "--raw", options->raw,
       "Deliver records as stored, without decompressing or deaggregating them");

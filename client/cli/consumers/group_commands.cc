@@ -1,4 +1,4 @@
-// trireme group list | describe | reset | delete
+// trireme group list | describe | reset | skip | delete
 #include <memory>
 #include <optional>
 #include <sstream>
@@ -15,6 +15,7 @@
 #include "client/cli/output/table.h"
 #include "client/cli/session/commands.h"
 #include "client/cli/session/conclude.h"
+#include "client/internal/format/aggregation.h"
 
 namespace trireme::cli {
 namespace {
@@ -28,6 +29,7 @@ struct GroupOptions {
   std::string stream;  // Empty: all, of `list`.
   std::string group;
   std::string from;
+  std::string sequence_number;
   std::string shard;  // Empty: all, or that of a sequence number.
   std::optional<uint64_t> sub_sequence;
   bool include_children = false;
@@ -166,6 +168,8 @@ int DescribeOrWatch(Session& session, client::Client& client,
 // In full, so that it can be given to --from to undo a reset.
 std::string FullCheckpointText(const v1::ShardPosition& position) {
   if (position.sequence_number().empty()) return CheckpointText(position);
+  if (position.sub_sequence_number() == client::kWholeRecord)
+    return position.sequence_number();
   return absl::StrCat(position.sequence_number(), ", sub-sequence number ",
                       position.sub_sequence_number());
 }
@@ -235,6 +239,29 @@ int Reset(Session& session, client::Client& client,
                    options.stream, " to ", StartText(*from)));
 }
 
+int Skip(Session& session, client::Client& client,
+         const GroupOptions& options) {
+  v1::SkipRecordRequest request;
+  request.set_stream_name(options.stream);
+  request.set_group_name(options.group);
+  request.set_sequence_number(options.sequence_number);
+  Json json = {{"StreamName", options.stream},
+               {"GroupName", options.group},
+               {"SequenceNumber", options.sequence_number}};
+  if (options.sub_sequence.has_value()) {
+    request.set_sub_sequence_number(*options.sub_sequence);
+    json["SubSequenceNumber"] = *options.sub_sequence;
+  }
+  const auto skipped = client.SkipRecord(request);
+  if (!skipped.ok()) return session.Fail(skipped.status());
+  json["ShardId"] = skipped->shard_id();
+  return Conclude(
+      session, absl::OkStatus(), json,
+      absl::StrCat("group ", options.group, " on stream ", options.stream,
+                   " will skip record ", options.sequence_number, " of ",
+                   skipped->shard_id()));
+}
+
 int Delete(Session& session, client::Client& client,
            const GroupOptions& options) {
   return Conclude(session,
@@ -297,6 +324,31 @@ Examples:
   trireme group reset orders billing --shard 0 --from 1h --include-children
 )";
 
+void AddSubSequenceOption(CLI::App& app,
+                          const std::shared_ptr<GroupOptions>& options,
+                          const std::string& naming) {
+  app.add_option_function<uint64_t>(
+         "--sub-sequence",
+         [options](const uint64_t& number) { options->sub_sequence = number; },
+         "Sub-sequence number of one user record in the aggregated record "
+         "that " +
+             naming + " names [default: the whole record]")
+      ->type_name("NUMBER")
+      ->check(InRange(0));
+}
+
+void AddGroupSkip(CLI::App& group, Session& session,
+                  const std::shared_ptr<GroupOptions>& options) {
+  CLI::App* const skip = AddOfOne(
+      group, session, "skip",
+      "Let a running consumer group leave out one record",
+      "  trireme group skip orders billing $SEQUENCE_NUMBER\n", options, Skip);
+  skip->add_option("SEQUENCE_NUMBER", options->sequence_number,
+                   "Sequence number of the record")
+      ->required();
+  AddSubSequenceOption(*skip, options, "SEQUENCE_NUMBER");
+}
+
 void AddGroupReset(CLI::App& group, Session& session,
                    const std::shared_ptr<GroupOptions>& options) {
   CLI::App* const reset =
@@ -313,14 +365,7 @@ void AddGroupReset(CLI::App& group, Session& session,
       ->check(CheckResetPosition)
       ->required();
   AddShardOption(*reset, "--shard", options->shard, "The only shard to reset");
-  reset
-      ->add_option_function<uint64_t>(
-          "--sub-sequence",
-          [options](const uint64_t& number) { options->sub_sequence = number; },
-          "Sub-sequence number of one user record in the aggregated record "
-          "that --from names [default: the whole record]")
-      ->type_name("NUMBER")
-      ->check(InRange(0));
+  AddSubSequenceOption(*reset, options, "--from");
   reset->add_flag(
       "--include-children", options->include_children,
       "Also replay the shard's children and their descendants. Required to "
@@ -356,6 +401,7 @@ void AddGroupCommands(CLI::App& app, Session& session) {
       "--watch", options->watch,
       "Refresh every second until Ctrl-C, with the highest lag first");
   AddGroupReset(group, session, options);
+  AddGroupSkip(group, session, options);
   AddOfOne(group, session, "delete",
            "Delete a consumer group that has no workers, and its checkpoints",
            "  trireme group delete orders billing\n", options, Delete);

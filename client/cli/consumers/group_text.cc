@@ -10,11 +10,12 @@
 #include "absl/time/time.h"
 #include "client/cli/output/table.h"
 #include "client/internal/format/aggregation.h"
+#include "proto/common/text/control_characters.h"
 
 namespace trireme::cli {
 namespace {
 
-// A worker that does not deaggregate knows its records by the number 0.
+// A record that is processed whole is known by the number 0.
 uint64_t ShownSubSequence(const v1::ShardPosition& position) {
   const uint64_t number = position.sub_sequence_number();
   return number == client::kWholeRecord ? 0 : number;
@@ -129,6 +130,12 @@ void PrintWorkers(const v1::DescribeConsumerGroupResponse& group, bool boxed,
                   RateText(worker.bytes_per_second())});
   }
   table.Print(out, boxed);
+  for (const v1::WorkerDescription& worker : group.workers()) {
+    if (worker.stalled_shard_id().empty()) continue;
+    out << "worker " << EscapeControlCharacters(worker.worker_id())
+        << " has been stalled on " << worker.stalled_shard_id() << " for "
+        << MillisText(worker.stalled_ms()) << "\n";
+  }
 }
 
 void PrintLeases(const v1::DescribeConsumerGroupResponse& group,
@@ -240,6 +247,9 @@ Json ConsumerGroupJson(const v1::DescribeConsumerGroupResponse& group) {
     json["Workers"].push_back({{"WorkerId", worker.worker_id()},
                                {"LeaseCount", worker.lease_count()},
                                {"BytesPerSecond", worker.bytes_per_second()}});
+    if (worker.stalled_shard_id().empty()) continue;
+    json["Workers"].back()["StalledShardId"] = worker.stalled_shard_id();
+    json["Workers"].back()["StalledMillis"] = worker.stalled_ms();
   }
   json["Leases"] = Json::array();
   for (const Lease& lease : group.leases()) {

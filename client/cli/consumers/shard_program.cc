@@ -72,7 +72,11 @@ absl::Status ShardProgram::Process(const client::RecordBatch& batch,
   std::string line;
   for (const client::UserRecord& record : batch.records) {
     line.clear();
-    AppendRecordLine(shard_id_, record, &line);
+    if (options_.format.has_value()) {
+      options_.format->Append(shard_id_, record, &line);
+    } else {
+      AppendRecordLine(shard_id_, record, &line);
+    }
     while (!HasRoomFor(line.size())) {
       if (!Turn(checkpointer, kTick)) return Interrupted();
     }
@@ -102,21 +106,26 @@ absl::Status ShardProgram::OnShardEnd(Checkpointer& checkpointer) {
     if (!Turn(checkpointer, kTick)) return Interrupted();
     if (!told && absl::Now() >= told_at && !given_.empty()) {
       told = true;
-      hooks_.tell(shard_id_, absl::StrCat("the shard is closed; still waiting "
-                                          "for the program to acknowledge ",
-                                          Counted(given_.size(), "record")));
+      hooks_.tell(shard_id_,
+                  absl::StrCat("no more records follow; still waiting for the "
+                               "program to acknowledge ",
+                               Counted(given_.size(), "record")));
     }
   }
   EndProgram(absl::Now() + options_.hand_off_timeout, &checkpointer);
-  const absl::Status flushed = hooks_.flush();
-  if (!flushed.ok()) GiveUp(flushed);
-  return flushed;
+  absl::Status status = hooks_.flush();
+  if (status.ok() && HasDropped()) {
+    status = absl::AbortedError(absl::StrCat(
+        shard_id_, ": the program has failed at the end of its input"));
+  }
+  if (!status.ok()) GiveUp(status);
+  return status;
 }
 
 void ShardProgram::OnHandOff(Checkpointer& checkpointer) {
   phase_ = Phase::kLeaving;
   EndProgram(absl::Now() + options_.hand_off_timeout, &checkpointer);
-  MaybeCheckpoint(checkpointer, absl::InfiniteFuture());
+  if (!HasDropped()) MaybeCheckpoint(checkpointer, absl::InfiniteFuture());
   TellNotCheckpointed();
 }
 
@@ -166,7 +175,7 @@ bool ShardProgram::StartProgram(absl::Duration wait) {
   written_ = offset_ = 0;
   input_bytes_ = done_bytes_ = 0;
   output_.clear();
-  told_unknown_ = false;
+  told_unknown_ = has_failed_ = false;
   return true;
 }
 
@@ -310,12 +319,19 @@ void ShardProgram::MaybeCheckpoint(Checkpointer& checkpointer,
 }
 
 void ShardProgram::TellNotCheckpointed() {
-  if (not_checkpointed_ == 0) return;
-  hooks_.tell(shard_id_,
-              absl::StrCat(Counted(not_checkpointed_, "record"),
-                           " that the program acknowledged could not be "
-                           "checkpointed and will be delivered again"));
-  hooks_.on_not_checkpointed(not_checkpointed_);
+  if (HasDropped()) {
+    hooks_.tell(shard_id_,
+                "the program has not finished, so it may have dropped records "
+                "that it had read before the last checkpoint");
+  }
+  if (not_checkpointed_ > 0) {
+    hooks_.tell(shard_id_,
+                absl::StrCat(Counted(not_checkpointed_, "record"),
+                             " that the program acknowledged could not be "
+                             "checkpointed and will be delivered again"));
+  }
+  if (not_checkpointed_ > 0 || HasDropped())
+    hooks_.on_not_checkpointed(not_checkpointed_);
 }
 
 // --- its end ---
@@ -327,6 +343,7 @@ void ShardProgram::OnEnd(const ProcessEnd& end) {
     TakeLines(std::exchange(output_, ""));
   }
   program_.reset();
+  has_failed_ = !end.ok() && done_bytes_ > 0;
   const size_t unacknowledged = std::exchange(written_, 0);
   offset_ = 0;
   if (phase_ == Phase::kRunning ||
@@ -373,7 +390,9 @@ void ShardProgram::EndProgram(absl::Time by, Checkpointer* checkpointer) {
       if (needs_lease && !holds) return;
       if (program_ != nullptr && !HasUnwritten()) program_->CloseInput();
       if (program_ != nullptr) Pump(kTick, holds);
-      if (holds) MaybeCheckpoint(*checkpointer, absl::Now());
+      // Only its exit shows whether it has finished what it has read.
+      if (holds && options_.ack != AckMode::kRead)
+        MaybeCheckpoint(*checkpointer, absl::Now());
     } while (program_ != nullptr && absl::Now() < until);
   };
   await_end(by, true);
@@ -384,6 +403,7 @@ void ShardProgram::EndProgram(absl::Time by, Checkpointer* checkpointer) {
   if (program_ == nullptr) return;
   hooks_.tell(shard_id_, "the program did not exit after SIGTERM; killing it");
   program_.reset();
+  has_failed_ = done_bytes_ > 0;
 }
 
 void ShardProgram::GiveUp(const absl::Status& reason) {

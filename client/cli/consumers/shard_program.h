@@ -21,6 +21,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "client/cancellation.h"
+#include "client/cli/output/record_format.h"
 #include "client/internal/rpc/backoff.h"
 #include "client/record_processor.h"
 #include "proto/common/processes/child_process.h"
@@ -36,6 +37,7 @@ enum class AckMode {
 struct ProgramOptions {
   std::vector<std::string> command;  // Begins with the program's path.
   AckMode ack = AckMode::kLines;
+  std::optional<RecordFormat> format;  // Instead of the lines of JSON.
   // What is given and not acknowledged, at most; one record may exceed it.
   size_t records_max = 1'000;
   size_t bytes_max = 8u << 20;
@@ -61,8 +63,8 @@ struct ProgramHooks {
   std::function<void(absl::string_view shard_id, const std::string& message)>
       tell;
   std::function<void(uint64_t records)> on_acknowledged;
-  // The shard is given up and so many records that were acknowledged are not
-  // checkpointed: they are given again.
+  // The shard is given up unfinished. So many records that were acknowledged
+  // are not checkpointed, and are given again.
   std::function<void(uint64_t records)> on_not_checkpointed;
   std::function<void()> on_restart;
   // The worker is to end, for this reason.
@@ -89,6 +91,9 @@ class ShardProgram : public client::RecordProcessor {
   absl::Time NextWakeUp() const override;
   // Returns when all is acknowledged and the program has ended.
   absl::Status OnShardEnd(client::Checkpointer& checkpointer) override;
+  absl::Status OnReadEnd(client::Checkpointer& checkpointer) override {
+    return OnShardEnd(checkpointer);
+  }
   void OnHandOff(client::Checkpointer& checkpointer) override;
   void OnLeaseLost() override;
 
@@ -118,6 +123,10 @@ class ShardProgram : public client::RecordProcessor {
   void Restart(const std::string& why);
   void MaybeCheckpoint(client::Checkpointer& checkpointer, absl::Time when);
   void TellNotCheckpointed();
+  // With AckMode::kRead: it has failed, so it may have dropped what it read.
+  bool HasDropped() const {
+    return options_.ack == AckMode::kRead && has_failed_;
+  }
   void EndProgram(absl::Time by, client::Checkpointer* checkpointer);
   void GiveUp(const absl::Status& reason);
 
@@ -151,6 +160,7 @@ class ShardProgram : public client::RecordProcessor {
   uint64_t done_bytes_ = 0;   // Of these, what is not in given_ any more.
   std::string output_;        // A line that is not complete.
   bool told_unknown_ = false;
+  bool has_failed_ = false;  // It has ended badly after it had read records.
 
   absl::Time start_at_;
   Backoff pause_ = client::JitteredBackoff();

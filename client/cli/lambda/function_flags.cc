@@ -13,7 +13,6 @@
 #include "client/cli/session/commands.h"
 #include "client/cli/session/text_option.h"
 #include "client/status_macros.h"
-#include "proto/common/filters/event_filter.h"
 
 namespace trireme::cli {
 namespace {
@@ -81,11 +80,6 @@ void AddMappingFlags(CLI::App& app, FunctionFlags& flags) {
                     "Age at which a record is discarded, 1m to 7d "
                     "(MaximumRecordAgeInSeconds) [default: unlimited]",
                     {Limits::kRecordAgeMin, Limits::kRecordAgeMax});
-  app.add_option("--filter", batches.filters,
-                 "Pattern that selects the records to process. Repeat it for "
-                 "up to 5 alternatives (FilterCriteria)")
-      ->type_name("PATTERN")
-      ->allow_extra_args(false);
   AddDurationOption(app, "--tumbling-window", batches.tumbling_window,
                     "Length of the windows in which the handler keeps state, "
                     "in whole seconds up to 15m (TumblingWindowInSeconds)",
@@ -163,7 +157,8 @@ void AddFunctionFlags(CLI::App& consume, FunctionFlags& flags) {
                     "Run PROGRAM as a Lambda runtime client. The options below "
                     "require this")
           ->excludes("--ack")
-          ->excludes("--batch");
+          ->excludes("--batch")
+          ->excludes("--format");
   const std::vector<CLI::Option*> before = consume.get_options();
   AddMappingFlags(consume, flags);
   AddFunctionProcessFlags(consume, flags.worker);
@@ -194,9 +189,7 @@ absl::StatusOr<EventSourceMapping> MappingOf(const FunctionFlags& flags) {
     if (!destination.ok()) return BadFlag("--on-failure", destination.status());
     mapping.on_failure = *destination;
   }
-  // The mapping's own values have been checked, so these errors are of flags.
-  const auto filter = EventFilter::Parse(mapping.batches.filters);
-  if (!filter.ok()) return BadFlag("--filter", filter.status());
+  // The mapping's own values have been checked, so this error is of a flag.
   const absl::Status valid = client::Validate(mapping.batches);
   if (!valid.ok()) return BadFlag("--tumbling-window", valid);
   return mapping;

@@ -147,6 +147,7 @@ FunctionStats::Snapshot FunctionStats::Read(
   }
   absl::MutexLock lock(&mu_);
   snapshot.totals = totals_;
+  snapshot.totals.filtered += consumer.filtered_records;
   for (const auto& [id, lane] : lanes_) {
     Shard& shard = snapshot.shards[lane.shard];
     shard.lag = std::max(shard.lag, now - lane.first_arrival);

@@ -28,6 +28,7 @@
 namespace trireme::cli {
 namespace {
 
+constexpr size_t kFunctionBufferBytes = 64U << 20U;
 constexpr absl::Duration kWorkerTick = absl::Milliseconds(100);
 constexpr absl::Duration kStuckAfter = absl::Seconds(30);
 constexpr absl::Duration kStatusPeriod = absl::Seconds(30);
@@ -71,19 +72,20 @@ bool NeedsUserRecords(const client::BatchOptions& batches) {
 }
 
 void SetReading(FunctionWorkerOptions& options) {
-  const client::BatchOptions& batches = options.mapping.batches;
+  client::BatchOptions& batches = options.mapping.batches;
   client::ReadingOptions& reading = options.consumer.reading;
   reading.unpack =
-      !options.raw && (options.deaggregate || NeedsUserRecords(batches));
+      !options.raw && (options.deaggregate || NeedsUserRecords(batches) ||
+                       !reading.filter.empty());
+  // Any later record ends a window, also one that matches no pattern.
+  reading.filter.patterns.clear();
+  if (batches.tumbling_window == absl::ZeroDuration())
+    reading.filter.patterns.swap(batches.filters);
   reading.decompress = !options.raw;
   reading.consumer_arn = options.mapping.consumer_arn;
-  // A shard needs only its next event ready, and there may be many shards.
-  reading.buffer_bytes_max = 1;
-  // A multiple of the batch size, so that a backlog gives full batches. Polls
-  // are rate limited, so each one asks for as much as it can.
-  const int wanted = reading.mode == client::ReadMode::kPoll
-                         ? client::BatchOptions::kBatchSizeMax
-                         : 1000 * batches.parallelization_factor;
+  // With these two, a backlog gives full batches.
+  reading.buffer_bytes_max = kFunctionBufferBytes;
+  const int wanted = 1000 * batches.parallelization_factor;
   reading.records_max =
       std::max(1, wanted / batches.batch_size) * batches.batch_size;
 }

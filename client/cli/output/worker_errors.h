@@ -14,18 +14,15 @@ namespace trireme::cli {
 inline bool IsWarning(const absl::Status& status) {
   const std::string reason = client::Reason(status);
   return reason == client::kRecordsSkipped ||
-         reason == client::kProcessorStalled;
+         reason == client::kProcessorStalled || reason == "LeaseLostException";
 }
 
 // An error that ends the worker is reported at the end instead.
 inline bool IsRetriedError(absl::string_view shard,
                            const absl::Status& status) {
   if (absl::IsCancelled(status)) return false;
-  const std::string reason = client::Reason(status);
   return !shard.empty() ||
-         client::Classify(status) != client::Failure::kRefused ||
-         reason == "WorkerExpiredException" ||
-         reason == "ResourceInUseException";
+         client::Classify(status) != client::Failure::kRefused;
 }
 
 }  // namespace trireme::cli

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "client/cli/output/exit_code.h"
 #include "client/cli/output/progress.h"
 #include "client/cli/records/record_printer.h"
@@ -14,6 +15,7 @@
 #include "client/cli/session/commands.h"
 #include "client/cli/session/conclude.h"
 #include "client/cli/session/freed_memory.h"
+#include "client/cli/session/reading_options.h"
 #include "client/error.h"
 #include "client/shard_reader.h"
 #include "client/status_macros.h"
@@ -131,6 +133,14 @@ class Printout {
 
 int Get(Session& session, const GetOptions& options) {
   if (options.follow) return RunTail(session, options.what);
+  if (const client::ReadingOptions& reading = options.what.reading;
+      !reading.filter.empty() || reading.until < absl::Now()) {
+    TailOptions what = options.what;
+    what.is_pushed = false;
+    what.reading.until_end = reading.until >= absl::Now();
+    if (what.reading.until_end) what.reading.until = absl::InfiniteFuture();
+    return RunTail(session, what);
+  }
   const auto from = ParseFrom(options.what.from);
   if (!from.ok()) return session.Fail(from.status());
   if (!from->sequence_number().empty() && options.what.shard.empty()) {
@@ -151,7 +161,8 @@ int Get(Session& session, const GetOptions& options) {
     shards.clear();
     for (const v1::Shard& shard : listed) shards.push_back(shard.shard_id());
   }
-  UserRecords user_records(session.console(), options.what.decompress_all);
+  UserRecords user_records(session.console(),
+                           options.what.reading.decompress_all);
   if (options.what.deaggregate) {
     const absl::Status learned =
         user_records.Learn(**client, options.what.stream, listed);
@@ -174,12 +185,16 @@ Reads one shard after another, each up to its newest record. The default table
 shows data that is not printable text as base64:DATA, and any headers after it
 as [NAME=VALUE]. --output json prints one object per line, with Data and the
 values of Headers always in base64.
+
+The node applies --key, --header and --filter, which imply --deaggregate. With
+them or --until, the shards are read at the same time, each in its own order.
 )",
                            kRecordFormatHelp, R"(
 Examples:
   trireme get orders
   trireme get orders --shard 0 --from 2026-11-23T17:00:00Z --limit 10
   trireme get orders --from 10m --format json | jq .Data.total
+  trireme get orders --key customer-17 --from 2h --until 1h
   trireme get orders --format '%k\t%s\n'
 )"));
   const auto options = std::make_shared<GetOptions>();
@@ -191,7 +206,10 @@ Examples:
   AddLimitOption(*get, what.limit, "Exit after this many records");
   AddFormatOption(*get, what.format);
   AddDeaggregateFlag(*get, what.deaggregate);
-  AddDecompressAllFlag(*get, what.decompress_all)->needs("--deaggregate");
+  AddDecompressAllFlag(*get, what.reading.decompress_all)
+      ->needs("--deaggregate");
+  AddFilterOptions(*get, what.reading.filter);
+  AddUntilOption(*get, what.reading);
   get->add_flag("--follow", options->follow,
                 "Keep printing new records, like `trireme tail`");
   RunWithoutClient(*get, session, options, Get);

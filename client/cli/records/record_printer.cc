@@ -25,9 +25,14 @@ void RecordPrinter::Print(const std::string& shard_id,
       PrintOne(shard_id, current_);
       continue;
     }
-    for (const auto& member : user_records_->In(shard_id, record)) {
-      if (left() > 0) PrintOne(shard_id, member);
-    }
+    Print(shard_id, user_records_->In(shard_id, record));
+  }
+}
+
+void RecordPrinter::Print(const std::string& shard_id,
+                          std::span<const client::UserRecord> records) {
+  for (const client::UserRecord& record : records) {
+    if (left() > 0) PrintOne(shard_id, record);
   }
 }
 

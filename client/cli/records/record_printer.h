@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <optional>
 #include <ostream>
+#include <span>
 #include <string>
 #include <utility>
 
@@ -34,6 +35,8 @@ class RecordPrinter {
 
   // Leaves out the records beyond the limit.
   void Print(const std::string& shard_id, const client::RecordViews& records);
+  void Print(const std::string& shard_id,
+             std::span<const client::UserRecord> records);
   absl::Status Flush();
 
   uint64_t printed() const { return printed_; }

@@ -1,299 +1,166 @@
 // trireme tail: records of a stream as they are pushed.
 #include <algorithm>
-#include <atomic>
-#include <list>
-#include <map>
+#include <chrono>
+#include <future>
 #include <memory>
-#include <set>
+#include <string>
 #include <utility>
-#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/clock.h"
 #include "client/cli/output/exit_code.h"
+#include "client/cli/output/progress.h"
+#include "client/cli/output/worker_errors.h"
 #include "client/cli/records/record_printer.h"
 #include "client/cli/records/tail.h"
-#include "client/cli/records/user_records.h"
 #include "client/cli/session/commands.h"
 #include "client/cli/session/conclude.h"
 #include "client/cli/session/freed_memory.h"
+#include "client/cli/session/reading_options.h"
+#include "client/consumer.h"
 #include "client/error.h"
-#include "client/subscriber.h"
 
 namespace trireme::cli {
 namespace {
 
-// What a tail begins with.
-struct Shards {
-  std::vector<std::string> first;  // To subscribe to at once.
-  std::set<std::string> to_come;   // These and their descendants there are.
-  std::string newest;              // Of all there are.
-};
-
-// One subscriber per shard prints here; the main thread starts subscribers,
-// also of shards that others split into, and decides about the end.
+// The shards' threads print. The main thread decides about the end.
 class Tail {
  public:
-  Tail(Session& session, client::Client& client, const TailOptions& options,
-       std::string consumer_arn, UserRecords user_records)
+  Tail(Session& session, const TailOptions& options)
       : session_(session),
-        client_(client),
         options_(options),
-        consumer_arn_(std::move(consumer_arn)),
-        user_records_(std::move(user_records)),
-        printer_(session, options.format,
-                 options.deaggregate ? &user_records_ : nullptr, options.limit),
-        on_interrupt_(session.interrupt(), [this] { Interrupt(); }) {}
+        printer_(session, options.format, nullptr, options.limit),
+        progress_(session.console(), "get", 0) {}
 
-  absl::Status Run(const Shards& shards, const v1::StartingPosition& from) {
-    {
-      absl::MutexLock lock(&mu_);
-      to_come_ = shards.to_come;
-      newest_listed_ = shards.newest;
+  absl::Status Run(client::Client& client, client::ConsumerOptions options) {
+    options.on_error = std::bind_front(&Tail::OnError, this);
+    options.on_connect = std::bind_front(&Tail::OnConnect, this);
+    client::Consumer consumer(
+        client, std::move(options), [this](const client::ShardLease& lease) {
+          return std::make_unique<ShardPrinter>(this, lease.shard_id);
+        });
+    const client::Cancellation::Hook on_end(
+        ends_, [&consumer] { consumer.RequestStop(); });
+    auto over =
+        std::async(std::launch::async, [&consumer] { return consumer.Wait(); });
+    while (over.wait_for(kCheckPeriod) != std::future_status::ready)
+      CheckIdleness(consumer);
+    const uint64_t resent = consumer.metrics().resent_records;
+    const absl::MutexLock lock(&mu_);
+    progress_.Finish();
+    if (resent > 0) {
+      session_.console().err
+          << "trireme: left out " << Counted(resent, "user record")
+          << " that the producer wrote again to the right shard\n";
     }
-    for (const std::string& shard : shards.first) Follow(shard, from);
-    for (;;) {
-      std::set<std::string> children;
-      Idleness idleness = Idleness::kUnknown;
-      {
-        absl::MutexLock lock(&mu_);
-        mu_.AwaitWithDeadline(absl::Condition(this, &Tail::HasWorkOrEnds),
-                              std::max(last_record_ + options_.idle_exit,
-                                       absl::Now() + kIdleCheckPeriod));
-        if (ends_ || !error_.ok()) break;
-        children = std::exchange(to_follow_, {});
-        if (children.empty() && cursors_.empty()) break;
-        if (children.empty()) idleness = CheckIdleness();
-      }
-      if (idleness == Idleness::kConfirmed) break;
-      if (idleness == Idleness::kReported) Resubscribe();
-      for (const std::string& child : children) {
-        // A child may also have records from before the starting time.
-        Follow(child, from.has_timestamp() ? from : client::FromTrimHorizon());
-      }
-    }
-    Unsubscribe();
-    absl::MutexLock lock(&mu_);
+    error_.Update(over.get());
+    if (session_.interrupt().cancelled() && !options_.is_pushed)
+      return absl::CancelledError();
     return error_;
   }
 
  private:
-  static constexpr absl::Duration kIdleCheckPeriod = absl::Milliseconds(20);
-  // A registered consumer can replace its own subscription after this long.
-  static constexpr absl::Duration kTakeoverDelay = absl::Seconds(5);
+  static constexpr std::chrono::milliseconds kCheckPeriod{20};
 
-  // A shard that has been opened, and has not ended.
-  struct Cursor {
-    v1::StartingPosition next;
-    bool is_caught_up = false;  // According to its last event.
-    std::string problem = "the node has not reported the newest record";
+  class ShardPrinter : public client::RecordProcessor {
+   public:
+    ShardPrinter(Tail* tail, std::string shard_id)
+        : tail_(*tail), shard_id_(std::move(shard_id)) {}
+
+    absl::Status Process(const client::RecordBatch& batch,
+                         client::Checkpointer& /*checkpointer*/) override {
+      tail_.Print(shard_id_, batch);
+      return absl::OkStatus();
+    }
+
+   private:
+    Tail& tail_;
+    const std::string shard_id_;
   };
-  // The last events of the shards may be old, or from a node that has been cut
-  // off since. A new subscription passes a read barrier, so it confirms them.
-  enum class Idleness : uint8_t { kUnknown, kReported, kConfirmed };
 
-  bool HasWorkOrEnds() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    return ends_ || !error_.ok() || !to_follow_.empty() || cursors_.empty();
-  }
-
-  // Sets the error if a shard has not caught up within the session's timeout.
-  Idleness CheckIdleness() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    const absl::Time now = absl::Now();
-    const absl::Time idle_at = last_record_ + options_.idle_exit;
-    if (now < idle_at) return Idleness::kUnknown;
-    for (const auto& [shard, cursor] : cursors_) {
-      if (cursor.is_caught_up) continue;
-      if (now >= std::max(idle_at, confirmable_at_) + session_.timeout) {
-        error_ = absl::UnavailableError(absl::StrCat(
-            shard, " of stream '", options_.stream,
-            "' may have unread records, but none has arrived within "
-            "--idle-exit and --timeout: ",
-            cursor.problem));
-      }
-      return Idleness::kUnknown;
-    }
-    return has_resubscribed_ ? Idleness::kConfirmed : Idleness::kReported;
-  }
-
-  // No callback runs after this.
-  void Unsubscribe() {
-    is_unsubscribing_ = true;
-    for (client::Subscriber& subscriber : subscribers_)
-      subscriber.RequestStop();
-    subscribers_.clear();
-    is_unsubscribing_ = false;
-  }
-
-  void Resubscribe() {
-    Unsubscribe();
-    std::map<std::string, Cursor> cursors;
-    {
-      absl::MutexLock lock(&mu_);
-      for (auto& [shard, cursor] : cursors_) cursor = {.next = cursor.next};
-      cursors = cursors_;
-      has_resubscribed_ = true;
-      confirmable_at_ = absl::Now();
-      if (!consumer_arn_.empty()) confirmable_at_ += kTakeoverDelay;
-    }
-    for (const auto& [shard, cursor] : cursors) Subscribe(shard, cursor.next);
-  }
-
-  void Follow(const std::string& shard, const v1::StartingPosition& from) {
-    {
-      absl::MutexLock lock(&mu_);
-      if (!followed_.insert(shard).second) return;
-      cursors_[shard].next = from;
-    }
-    Subscribe(shard, from);
-  }
-
-  void Subscribe(const std::string& shard, const v1::StartingPosition& from) {
-    client::SubscriberOptions options;
-    options.stream_name = options_.stream;
-    options.consumer_arn = consumer_arn_;
-    options.shard_id = shard;
-    options.from = from;
-    options.on_views = [this, shard](const auto& event, const auto& records) {
-      OnEvent(shard, event, records);
-    };
-    options.on_interruption = [this, shard](const absl::Status& status) {
-      OnInterruption(shard, status);
-    };
-    options.on_end = [this](const absl::Status& status) { OnEnd(status); };
-    subscribers_.emplace_back(client_, std::move(options));
-  }
-
-  void OnEvent(const std::string& shard, const v1::SubscribeToShardEvent& event,
-               const client::RecordViews& records) {
-    absl::MutexLock lock(&mu_);
-    OnConnected(shard);
-    if (event.skipped_expired_records())
-      Warn(session_, absl::StrCat(shard, ": ", client::kRecordsSkippedText));
-    if (!ends_) printer_.Print(shard, records);
-    ends_ |= printer_.left() == 0;
+  void Print(const std::string& shard_id, const client::RecordBatch& batch) {
+    const absl::MutexLock lock(&mu_);
+    printer_.Print(shard_id, batch.records);
     error_.Update(printer_.Flush());
+    if (printer_.left() == 0 || !error_.ok()) ends_.Cancel();
     // After the flush, because a slow reader of the output is not idleness.
-    if (!records.empty()) {
-      last_record_ = absl::Now();
-      has_resubscribed_ = false;
+    last_record_ = absl::Now();
+    last_problem_.clear();
+    if (!options_.is_pushed && !session_.console().out_is_terminal)
+      progress_.Update(printer_.printed(),
+                       Counted(printer_.printed(), "record"));
+  }
+
+  void CheckIdleness(client::Consumer& consumer) {
+    absl::Time before;
+    {
+      const absl::MutexLock lock(&mu_);
+      before = last_record_;
     }
-    if (const std::string& number = event.continuation_sequence_number();
-        !number.empty()) {
-      cursors_[shard] = {.next = client::AfterSequenceNumber(number),
-                         .is_caught_up = event.millis_behind_latest() == 0};
-      return;
+    if (absl::Now() < before + options_.idle_exit || ends_.cancelled()) return;
+    const absl::Status caught_up = consumer.AwaitCaughtUp(session_.timeout);
+    const absl::MutexLock lock(&mu_);
+    if (last_record_ != before || absl::IsCancelled(caught_up)) return;
+    if (!caught_up.ok()) {
+      error_.Update(absl::UnavailableError(absl::StrCat(
+          "stream '", options_.stream,
+          "' may have unread records, but none has arrived within --idle-exit "
+          "and --timeout: ",
+          caught_up.message())));
     }
-    cursors_.erase(shard);
-    ended_.insert(shard);
-    if (!options_.shard.empty()) return;
-    for (const v1::ChildShard& child : event.child_shards()) {
-      user_records_.Learn(child);
-      // Else the end of the other parent will name it again.
-      if (ParentsEnded(child)) to_follow_.insert(child.shard_id());
+    ends_.Cancel();
+  }
+
+  void OnError(absl::string_view shard, const absl::Status& status) {
+    if (!IsRetriedError(shard, status)) return;
+    const absl::MutexLock lock(&mu_);
+    progress_.Finish();
+    if (!shard.empty())
+      return Warn(session_, absl::StrCat(shard, ": ", status.message()));
+    const absl::Time now = absl::Now();
+    if (last_problem_.empty() || now - failed_at_ > kOutageGapMax)
+      failing_since_ = now;
+    failed_at_ = now;
+    if (!options_.is_pushed && now - failing_since_ >= session_.timeout) {
+      error_.Update(status);
+      return ends_.Cancel();
     }
+    // A new call may open and then fail in the same way.
+    const bool is_new =
+        std::exchange(last_problem_, std::string(status.message())) !=
+            status.message() ||
+        failing_since_ == now;
+    if (!is_new || std::exchange(is_interrupted_, true)) return;
+    session_.console().err << "trireme: subscription lost, retrying: "
+                           << last_problem_ << std::endl;
   }
 
-  // No record of a child before the ends of both its parents, also of one that
-  // has not been reached yet.
-  bool ParentsEnded(const v1::ChildShard& child) const
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    return std::all_of(
-        child.parent_shards().begin(), child.parent_shards().end(),
-        [this](const std::string& parent) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-          return ended_.contains(parent) || !Comes(parent);
-        });
-  }
-  // Whether the shard is followed now, or will be.
-  bool Comes(const std::string& shard) const
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    return to_come_.contains(shard) || shard > newest_listed_;
+  void OnConnect() {
+    const absl::MutexLock lock(&mu_);
+    if (std::exchange(is_interrupted_, false))
+      session_.console().err << "trireme: subscription restored" << std::endl;
   }
 
-  void OnInterruption(const std::string& shard, const absl::Status& status) {
-    if (status.ok()) return;  // After 5 minutes, as planned.
-    absl::MutexLock lock(&mu_);
-    cursors_[shard].is_caught_up = false;
-    cursors_[shard].problem = std::string(status.message());
-    // A registered consumer must wait to replace its own subscription.
-    if (has_resubscribed_ && client::Reason(status) == "ResourceInUseException")
-      return;
-    if (interrupted_.empty()) {
-      session_.console().err
-          << "trireme: " << shard
-          << ": subscription lost, retrying: " << std::string(status.message())
-          << std::endl;
-    }
-    interrupted_.insert(shard);
-  }
-
-  void OnConnected(const std::string& shard)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    if (interrupted_.erase(shard) == 0 || !interrupted_.empty()) return;
-    session_.console().err << "trireme: subscription restored" << std::endl;
-  }
-
-  void OnEnd(const absl::Status& status) {
-    if (is_unsubscribing_ || session_.interrupt().cancelled()) return;
-    absl::MutexLock lock(&mu_);
-    error_.Update(status);
-  }
-
-  void Interrupt() {
-    absl::MutexLock lock(&mu_);
-    ends_ = true;
-  }
+  // Errors that are further apart belong to different outages.
+  static constexpr absl::Duration kOutageGapMax = absl::Minutes(1);
 
   // Set at construction.
   Session& session_;
-  client::Client& client_;
   const TailOptions& options_;
-  const std::string consumer_arn_;
+
+  client::Cancellation ends_;  // It has a lock of its own.
 
   absl::Mutex mu_;
-  UserRecords user_records_ ABSL_GUARDED_BY(mu_);
   RecordPrinter printer_ ABSL_GUARDED_BY(mu_);
+  Progress progress_ ABSL_GUARDED_BY(mu_);
   absl::Time last_record_ ABSL_GUARDED_BY(mu_) = absl::Now();
-  bool has_resubscribed_ ABSL_GUARDED_BY(mu_) = false;  // Since last_record_.
-  // The earliest time at which the new subscriptions can deliver an event.
-  absl::Time confirmable_at_ ABSL_GUARDED_BY(mu_) = absl::InfinitePast();
-  std::map<std::string, Cursor> cursors_ ABSL_GUARDED_BY(mu_);
-  // Those of the shards at the beginning that are followed sooner or later. Ids
-  // are of one length: newer ones are greater.
-  std::set<std::string> to_come_ ABSL_GUARDED_BY(mu_);
-  std::string newest_listed_ ABSL_GUARDED_BY(mu_);
-  std::set<std::string> followed_ ABSL_GUARDED_BY(mu_);
-  std::set<std::string> ended_ ABSL_GUARDED_BY(mu_);
-  // Shards without a subscription: an outage is told once, and its end.
-  std::set<std::string> interrupted_ ABSL_GUARDED_BY(mu_);
-  std::set<std::string> to_follow_ ABSL_GUARDED_BY(mu_);
+  std::string last_problem_ ABSL_GUARDED_BY(mu_);  // Since that record.
+  absl::Time failing_since_ ABSL_GUARDED_BY(mu_);
+  absl::Time failed_at_ ABSL_GUARDED_BY(mu_);
+  bool is_interrupted_ ABSL_GUARDED_BY(mu_) = false;
   absl::Status error_ ABSL_GUARDED_BY(mu_);
-  bool ends_ ABSL_GUARDED_BY(mu_) = false;  // Limit reached or interrupted.
-
-  std::atomic<bool> is_unsubscribing_ = false;
-  client::Cancellation::Hook on_interrupt_;
-  std::list<client::Subscriber> subscribers_;  // Main thread's.
 };
-
-// The shards to begin with: those whose parents are not in the list too, when
-// all is read from the oldest record on; the children follow at their ends.
-Shards FirstShards(const std::vector<v1::Shard>& listed, bool latest) {
-  std::set<std::string> all;
-  for (const v1::Shard& shard : listed) all.insert(shard.shard_id());
-  Shards shards;
-  if (!all.empty()) shards.newest = *all.rbegin();
-  for (const v1::Shard& shard : listed) {
-    const bool open =
-        shard.sequence_number_range().ending_sequence_number().empty();
-    const bool has_parent = all.contains(shard.parent_shard_id()) ||
-                            all.contains(shard.adjacent_parent_shard_id());
-    if (latest ? open : !has_parent) shards.first.push_back(shard.shard_id());
-  }
-  shards.to_come =
-      latest ? std::set<std::string>(shards.first.begin(), shards.first.end())
-             : all;
-  return shards;
-}
 
 }  // namespace
 
@@ -307,34 +174,32 @@ int RunTail(Session& session, const TailOptions& options) {
   }
   const auto client = session.client();
   if (!client.ok()) return session.Fail(client.status());
-  Shards shards;
-  shards.first = {options.shard};
-  std::vector<v1::Shard> listed;
-  if (options.shard.empty() || options.deaggregate) {
-    auto answer = (*client)->ListShards(options.stream);
-    if (!answer.ok()) return session.Fail(answer.status());
-    listed = *std::move(answer);
+  client::ConsumerOptions reader{.stream_name = options.stream,
+                                 .from = *from,
+                                 .reading = options.reading,
+                                 .without_group = true,
+                                 .shard_id = options.shard};
+  reader.reading.unpack =
+      options.deaggregate || !options.reading.filter.empty();
+  reader.reading.records_max = 1'000;
+  if (!options.is_pushed) {
+    reader.reading.mode = client::ReadMode::kPoll;
+    reader.reading.poll_interval = absl::Milliseconds(10);
   }
+  // A Consumer would wait for a cluster that cannot be reached.
   if (options.shard.empty()) {
-    shards = FirstShards(listed, from->type() == v1::LATEST);
+    const absl::Status listed = (*client)->ListShards(options.stream).status();
+    if (!listed.ok()) return session.Fail(listed);
   }
-  std::string consumer_arn;
   if (!options.consumer.empty()) {
     const auto consumer =
         (*client)->DescribeStreamConsumer(options.stream, options.consumer);
     if (!consumer.ok()) return session.Fail(consumer.status());
-    consumer_arn = consumer->consumer_arn();
-  }
-  UserRecords user_records(session.console(), options.decompress_all);
-  if (options.deaggregate) {
-    const absl::Status learned =
-        user_records.Learn(**client, options.stream, listed);
-    if (!learned.ok()) return session.Fail(learned);
+    reader.reading.consumer_arn = consumer->consumer_arn();
   }
   KeepFreedMemory();
-  Tail tail(session, **client, options, std::move(consumer_arn),
-            std::move(user_records));
-  const absl::Status status = tail.Run(shards, *from);
+  const absl::Status status =
+      Tail(session, options).Run(**client, std::move(reader));
   return status.ok() ? static_cast<int>(kExitOk) : session.Fail(status);
 }
 
@@ -345,12 +210,14 @@ void AddTailCommand(CLI::App& app, Session& session) {
 Subscribes to all shards and follows splits and merges, or to the one shard of
 --shard. After a broken connection it resumes where it stopped. It stores no
 position between runs; for that, use `trireme consume`. Ctrl-C exits with 0.
+The node applies --key, --header and --filter, which imply --deaggregate.
 )",
                             kRecordFormatHelp, R"(
 Examples:
   trireme tail orders
   trireme tail orders --from 10m --limit 100 --format json
   trireme tail orders --consumer billing
+  trireme tail orders --filter '{"data": {"status": ["paid"]}}'
   trireme tail orders --from trim-horizon --idle-exit 5s --format raw
 )"));
   const auto options = std::make_shared<TailOptions>();
@@ -364,7 +231,10 @@ Examples:
   AddLimitOption(*tail, options->limit, "Exit after this many records");
   AddFormatOption(*tail, options->format);
   AddDeaggregateFlag(*tail, options->deaggregate);
-  AddDecompressAllFlag(*tail, options->decompress_all)->needs("--deaggregate");
+  AddDecompressAllFlag(*tail, options->reading.decompress_all)
+      ->needs("--deaggregate");
+  AddFilterOptions(*tail, options->reading.filter);
+  AddUntilOption(*tail, options->reading);
   AddDurationOption(*tail, "--idle-exit", options->idle_exit,
                     "Exit when no record has arrived for this long and every "
                     "shard is caught up. Fail if that is still unknown after "

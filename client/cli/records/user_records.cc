@@ -19,10 +19,6 @@ absl::Status UserRecords::Learn(client::Client& client,
   return absl::OkStatus();
 }
 
-void UserRecords::Learn(const v1::ChildShard& shard) {
-  Learn(shard.shard_id(), shard.hash_key_range());
-}
-
 void UserRecords::Learn(const std::string& shard_id,
                         const v1::HashKeyRange& range) {
   if (!by_hash_key_) return;

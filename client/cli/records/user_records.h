@@ -1,4 +1,4 @@
-// `--deaggregate` of get and tail: the user records in the records of a stream.
+// `--deaggregate` of get: the user records in the records of a stream.
 // The caller serialises.
 #ifndef TRIREME_CLIENT_CLI_RECORDS_USER_RECORDS_H_
 #define TRIREME_CLIENT_CLI_RECORDS_USER_RECORDS_H_
@@ -28,8 +28,6 @@ class UserRecords {
   // anywhere: then hash keys tell nothing.
   absl::Status Learn(client::Client& client, const std::string& stream,
                      const std::vector<v1::Shard>& shards);
-  // Another shard of it.
-  void Learn(const v1::ChildShard& shard);
 
   // If not, In would return the record as it is.
   static bool MayBePacked(const client::RecordView& record);

@@ -35,6 +35,7 @@ void AddAccountCommands(CLI::App& app, Session& session);
 void AddPutCommand(CLI::App& app, Session& session);
 void AddGetCommand(CLI::App& app, Session& session);
 void AddTailCommand(CLI::App& app, Session& session);
+void AddSearchCommand(CLI::App& app, Session& session);
 void AddClusterCommands(CLI::App& app, Session& session);
 // To `cluster`.
 void AddNodeCommands(CLI::App& app, Session& session);

@@ -378,6 +378,21 @@ absl::Status ShardBatches::OnShardEnd(Checkpointer& checkpointer) {
       absl::StrCat("shard ", lease_.shard_id, " still has unfinished batches"));
 }
 
+absl::Status ShardBatches::OnReadEnd(Checkpointer& checkpointer) {
+  checkpointer_ = &checkpointer;
+  {
+    const absl::MutexLock lock(&mu_);
+    // An open window continues in the next run.
+    if (!windows_.has_value()) {
+      for (const auto& lane : lanes_) lane->Flush();
+    }
+    NoteChange();
+  }
+  if (WorkUntil(&ShardBatches::HasNoRecords)) return absl::OkStatus();
+  return absl::UnavailableError(
+      absl::StrCat("shard ", lease_.shard_id, " still has unfinished batches"));
+}
+
 void ShardBatches::OnHandOff(Checkpointer& checkpointer) {
   checkpointer_ = &checkpointer;
   StopLanes();

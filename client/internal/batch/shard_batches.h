@@ -57,6 +57,7 @@ class ShardBatches : public RecordProcessor {
   bool checkpoints_itself() const override { return true; }
   absl::Status OnSkip(const SkippedRecords& skipped) override;
   absl::Status OnShardEnd(Checkpointer& checkpointer) override;
+  absl::Status OnReadEnd(Checkpointer& checkpointer) override;
   // Waits for calls of the function that are under way.
   void OnHandOff(Checkpointer& checkpointer) override;
   void OnLeaseLost() override;
@@ -89,6 +90,9 @@ class ShardBatches : public RecordProcessor {
   // Work is under way, or will be without anything being waited for.
   bool Moves(absl::Time now) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool Idle() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool HasNoRecords() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    return positions_.size() == 0;
+  }
   void Take(RecordBatch& batch);
   // Ends the newest window if its time is over and no record of it is missing.
   void MaybeEndWindow(bool caught_up);

@@ -25,8 +25,10 @@ class RecordOpener {
         decompress_all_(decompress_all),
         range_(range) {}
 
-  // Appends what comes after `done`. After an
-  // error, the record was appended as it is stored.
+  // If not, Add would append the record as it is.
+  bool MayBePacked(const UserRecord& record) const;
+  // Appends what comes after `done`. After an error, the record was appended as
+  // it is stored.
   absl::Status Add(UserRecord record, const std::optional<RecordPosition>& done,
                    std::vector<UserRecord>* to);
 
@@ -40,7 +42,6 @@ class RecordOpener {
       std::optional<RecordPosition> stored) const;
 
  private:
-  bool MayBePacked(const UserRecord& record) const;
   absl::Status AddUnpacked(const UserRecord& record,
                            const std::optional<RecordPosition>& done,
                            std::vector<UserRecord>* to);

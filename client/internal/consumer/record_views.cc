@@ -112,6 +112,10 @@ absl::Status RecordViews::Assign(const v1::SubscribeToShardEvent& response) {
   return AssignAny(response, "SubscribeToShard");
 }
 
+absl::Status RecordViews::Assign(const v1::ConsumeBatch& response) {
+  return AssignAny(response, "Consume");
+}
+
 absl::Status RecordViews::AddRecord(const v1::Record& record) {
   RecordView& view = views_.emplace_back();
   view.partition_key_ = record.partition_key();

@@ -1,167 +1,112 @@
 #include "client/internal/consumer/shard_consumer.h"
 
 #include <algorithm>
-#include <cmath>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "client/error.h"
-#include "client/internal/consumer/lease_clock.h"
 #include "client/internal/format/aggregation.h"
 #include "client/status_macros.h"
+#include "proto/common/records/sequence_step.h"
 
 namespace trireme::client {
 namespace {
 
-constexpr char kLeaseLost[] = "LeaseLostException";
-constexpr char kInvalidArgument[] = "InvalidArgumentException";
-constexpr char kCheckpointCall[] = "Checkpoint";
-// A load that differs by a smaller part from what was said before is not told.
-constexpr double kLoadChangeMin = 0.1;
+constexpr size_t kSpareBuffersMax = 8;
+// Waiting messages are joined up to the size of a Lambda event.
+constexpr uint64_t kJoinedBytesMax = 6U << 20U;
 
-absl::Status LeaseLost(absl::string_view shard_id) {
-  return MakeError(
-      absl::StatusCode::kFailedPrecondition, kLeaseLost, kCheckpointCall,
-      absl::StrCat("the lease on ", shard_id,
-                   " was lost or has expired; another worker may hold it now"));
-}
-
-std::optional<RecordPosition> PositionOf(const v1::ShardPosition& position) {
-  if (position.kind() != v1::ShardPosition::SEQUENCE_NUMBER) {
-    return std::nullopt;
+class Ignorer : public RecordProcessor {
+ public:
+  absl::Status Process(const RecordBatch& /*batch*/,
+                       Checkpointer& /*checkpointer*/) override {
+    return absl::OkStatus();
   }
-  return RecordPosition{position.sequence_number(),
-                        position.sub_sequence_number()};
+};
+
+absl::Time TimeOfTimestamp(const google::protobuf::Timestamp& time) {
+  return absl::FromUnixSeconds(time.seconds()) +
+         absl::Nanoseconds(time.nanos());
 }
 
-absl::Status StatusOf(const v1::LeaseResult& result,
-                      absl::string_view shard_id) {
-  if (result.error_code().empty()) return absl::OkStatus();
-  if (result.error_code() == kLeaseLost) return LeaseLost(shard_id);
-  const auto code = result.error_code() == "LimitExceededException"
-                        ? absl::StatusCode::kResourceExhausted
-                        : absl::StatusCode::kInvalidArgument;
-  return MakeError(code, result.error_code(), kCheckpointCall,
-                   result.error_message());
+void MoveRecord(v1::UnpackedRecord& from, UserRecord* to) {
+  *to = {
+      {std::move(*from.mutable_sequence_number()), from.sub_sequence_number()},
+      from.has_sub_sequence_number(),
+      TimeOfTimestamp(from.approximate_arrival_timestamp()),
+      std::move(*from.mutable_partition_key()),
+      std::move(*from.mutable_explicit_hash_key()),
+      std::move(*from.mutable_data()),
+      CopyHeaders(from.headers())};
+}
+
+// Whether the shard's log guarantees that no record after `sequence_number`
+// has, or will have, an arrival time before `time`.
+absl::StatusOr<bool> IsCompleteUntil(Client& client, const ShardLease& lease,
+                                     const std::string& sequence_number,
+                                     absl::Time time) {
+  v1::GetRecordsRequest request;
+  CLIENT_ASSIGN_OR_RETURN(
+      *request.mutable_shard_iterator(),
+      client.GetShardIterator(lease.stream_name, lease.shard_id,
+                              AfterSequenceNumber(sequence_number)));
+  request.set_limit(1);
+  request.set_with_log_time(true);
+  CLIENT_ASSIGN_OR_RETURN(const v1::GetRecordsResponse next,
+                          client.GetRecords(request));
+  if (!next.records().empty())
+    return AsItIs(next.records(0)).approximate_arrival_timestamp >= time;
+  return next.millis_behind_latest() == 0 &&
+         TimeOfTimestamp(next.log_time()) >= time;
 }
 
 }  // namespace
 
-ShardConsumer::ShardConsumer(std::shared_ptr<const ShardContext> context,
-                             v1::WorkerHandle worker,
-                             const v1::WorkerLease& lease,
-                             absl::Duration held_until)
-    : context_(std::move(context)),
-      worker_(std::move(worker)),
-      counter_(lease.lease_counter()),
-      start_(lease.details().checkpoint()),
-      skip_to_(PositionOf(start_)),
-      opener_(context_->reading.unpack, context_->reading.decompress,
-              ParseHashKeyRange(lease.details().hash_key_range()),
-              context_->reading.decompress_all),
-      held_until_(held_until),
-      checkpointed_(skip_to_),
-      load_at_(LeaseNow()) {
-  lease_.stream_name = context_->stream_name;
-  lease_.group_name = context_->group_name;
-  lease_.worker_id = context_->worker_id;
-  lease_.shard_id = lease.shard_id();
-  lease_.unpacks = context_->reading.unpack;
-  lease_.checkpoint = opener_.Shown(skip_to_);
-  if (lease.details().has_pending_checkpoint()) {
-    lease_.pending_checkpoint =
-        opener_.Shown(PositionOf(lease.details().pending_checkpoint()));
-    lease_.pending_state = lease.details().pending_state();
-  }
+std::unique_ptr<SpareBuffers::Buffers> SpareBuffers::Take() {
+  const absl::MutexLock lock(&mu_);
+  if (spare_.empty()) return std::make_unique<Buffers>();
+  std::unique_ptr<Buffers> buffers = std::move(spare_.back());
+  spare_.pop_back();
+  return buffers;
+}
+
+void SpareBuffers::Return(std::unique_ptr<Buffers> buffers) {
+  // A string keeps the capacity of its largest record.
+  size_t bytes = 0;
+  for (const UserRecord& record : buffers->batch.records)
+    bytes += record.data.capacity();
+  const absl::MutexLock lock(&mu_);
+  if (spare_.size() < kSpareBuffersMax && bytes < kJoinedBytesMax)
+    spare_.push_back(std::move(buffers));
+}
+
+ShardConsumer::ShardConsumer(ShardContext* context,
+                             std::shared_ptr<HeldShard> shard)
+    : context_(*context),
+      options_(context->options),
+      shard_(std::move(shard)),
+      decoded_(ParsePosition(shard_->assigned().position())),
+      opener_(options_.reading.unpack, options_.reading.decompress,
+              ParseHashKeyRange(shard_->assigned().hash_key_range()),
+              options_.reading.decompress_all),
+      has_pending_(!shard_->assigned().pending_position().empty()) {
+  const v1::ShardAssigned& assigned = shard_->assigned();
+  lease_ = {options_.stream_name,
+            options_.group_name,
+            options_.worker_id,
+            assigned.shard_id(),
+            opener_.Shown(decoded_),
+            opener_.Shown(ParsePosition(assigned.pending_position())),
+            assigned.pending_state(),
+            options_.reading.unpack};
   progress_.shard_id = lease_.shard_id;
   thread_ = std::thread([this] { Run(); });
 }
 
-ShardConsumer::~ShardConsumer() {
-  Lose();
-  AwaitEnd();
-}
-
-// --- Consumer's side ---
-
-void ShardConsumer::Renew(absl::Duration held_until) {
-  absl::MutexLock lock(&mu_);
-  held_until_ = held_until;
-}
-
-void ShardConsumer::HandOff(absl::Duration by) {
-  absl::MutexLock lock(&mu_);
-  if (mode_ == Mode::kRunning || mode_ == Mode::kEnding) {
-    mode_ = Mode::kHandOff;
-    hand_off_by_ = by;
-  }
-  if (source_ != nullptr) source_->Interrupt();
-}
-
-void ShardConsumer::End() {
-  absl::MutexLock lock(&mu_);
-  if (mode_ == Mode::kRunning) mode_ = Mode::kEnding;
-  if (source_ != nullptr) source_->Interrupt();
-}
-
-bool ShardConsumer::Lose() {
-  absl::MutexLock lock(&mu_);
-  // It may have ended because a checkpoint was refused.
-  if (ended_ && mode_ != Mode::kLost) return false;
-  StopProcessing();
-  return !is_giving_up_ && !std::exchange(loss_told_, true);
-}
-
-void ShardConsumer::StopProcessing() {
-  mode_ = Mode::kLost;
-  if (source_ != nullptr) source_->Interrupt();
-}
-
-bool ShardConsumer::ended() const {
-  absl::MutexLock lock(&mu_);
-  return ended_;
-}
-
-std::optional<RecordPosition> ShardConsumer::ToCheckpoint() const {
-  if (context_->reading.checkpoint == CheckpointMode::kExplicit) {
-    return std::nullopt;
-  }
-  absl::MutexLock lock(&mu_);
-  if (ended_ || !Held()) return std::nullopt;
-  if (checkpoints_itself_) {
-    return checkpoint_later_ > checkpointed_ ? checkpoint_later_ : std::nullopt;
-  }
-  if (progress_.processed == checkpointed_) return std::nullopt;
-  return progress_.processed;
-}
-
-void ShardConsumer::OnCheckpoint(const RecordPosition& position,
-                                 const v1::LeaseResult& result) {
-  const absl::Status status = StatusOf(result, lease_.shard_id);
-  if (Reason(status) == kLeaseLost) {
-    bool is_news = false;
-    {
-      absl::MutexLock lock(&mu_);
-      is_news = mode_ != Mode::kLost && !ended_;
-    }
-    // It may have ended, or been released, while this was under way.
-    if (is_news) context_->on_change();
-    return;
-  }
-  absl::MutexLock lock(&mu_);
-  // One that lies behind a checkpoint of the processor's own was overtaken.
-  NoteCheckpoint(position);
-}
-
-void ShardConsumer::NoteCheckpoint(const RecordPosition& position) {
-  if (position <= checkpointed_) return;
-  checkpointed_ = position;
-  RestartStall();
-}
-
 ShardProgress ShardConsumer::progress() const {
-  absl::MutexLock lock(&mu_);
+  const absl::MutexLock lock(&mu_);
   ShardProgress progress = progress_;
   progress.resent_records = opener_.resent_records();
   if (in_hand_since_.has_value()) {
@@ -173,340 +118,360 @@ ShardProgress ShardConsumer::progress() const {
   return progress;
 }
 
-std::optional<uint64_t> ShardConsumer::TakeLoad(absl::Duration now) {
-  const double seconds = absl::ToDoubleSeconds(now - load_at_);
-  if (seconds < 0.1) return std::nullopt;
-  uint64_t bytes = 0;
-  {
-    absl::MutexLock lock(&mu_);
-    bytes = progress_.bytes;
-    // A long batch is not idleness: it counts when it is done.
-    if (bytes == load_bytes_ && in_hand_since_.has_value()) return std::nullopt;
-  }
-  const double rate = static_cast<double>(bytes - load_bytes_) / seconds;
-  load_ = (load_ + rate) / 2;
-  load_bytes_ = bytes;
-  load_at_ = now;
-  const auto load = static_cast<uint64_t>(std::llround(load_));
-  const double told = static_cast<double>(load_told_);
-  if (std::abs(load_ - told) <= kLoadChangeMin * told) return std::nullopt;
-  load_told_ = load;
-  return load;
+void ShardConsumer::ForgetLag() {
+  const absl::MutexLock lock(&mu_);
+  progress_.behind_latest = absl::InfiniteDuration();
 }
 
 // --- the thread ---
 
 void ShardConsumer::Run() {
-  processor_ = context_->factory(lease_);
-  {
-    absl::MutexLock lock(&mu_);
-    checkpoints_itself_ = processor_->checkpoints_itself();
+  shard_->AwaitEarlierLease();
+  if (ChooseStart()) {
+    processor_ = context_.handler ? std::make_unique<Ignorer>()
+                                  : context_.factory(lease_);
+    {
+      const absl::MutexLock lock(&mu_);
+      is_automatic_ = !processor_->checkpoints_itself() &&
+                      options_.reading.checkpoint == CheckpointMode::kAutomatic;
+    }
+    Consume();
+    if (!is_at_end_)
+      holds_lease() ? processor_->OnHandOff(*this) : processor_->OnLeaseLost();
+    processor_.reset();
   }
-  if (AwaitHeld() && OpenSource()) Consume();
-  Finish();
-  // Before the lease is anybody else's to tell of: they may take long to end.
-  processor_.reset();
-  SetSource(nullptr);
-  const bool releases = !at_end_ && !was_lost();
-  if (releases) {
-    SetGivingUp(true);
-    Release();
-  }
-  {
-    absl::MutexLock lock(&mu_);
-    ended_ = true;
-  }
-  context_->on_change();
+  shard_->End();
 }
 
-// However it came to that.
-void ShardConsumer::Finish() {
-  if (at_end_) return;
-  if (!holds_lease()) return processor_->OnLeaseLost();
-  processor_->OnHandOff(*this);
-  const auto position = ToCheckpoint();
-  if (!position.has_value()) return;
-  const absl::Status status = Checkpoint(*position);
-  if (!status.ok()) context_->on_error(lease_.shard_id, status);
+bool ShardConsumer::ChooseStart() {
+  return !options_.choose_position || Retry([this]() -> absl::Status {
+    CLIENT_ASSIGN_OR_RETURN(const std::optional<RecordPosition> chosen,
+                            options_.choose_position(lease_));
+    if (!chosen.has_value()) {
+      shard_->Start(shard_->assigned().position());
+      return absl::OkStatus();
+    }
+    decoded_ = chosen;
+    if (!options_.reading.unpack) decoded_->sub_sequence_number = kWholeRecord;
+    shard_->Start(PositionText(*decoded_));
+    return absl::OkStatus();
+  });
 }
 
 void ShardConsumer::Consume() {
-  while (AwaitHeld()) {
+  while (shard_->AwaitHeld()) {
     const absl::Time wake_up = processor_->NextWakeUp();
-    RecordSource* source = nullptr;
-    {
-      absl::MutexLock lock(&mu_);
-      source = source_.get();
-    }
-    absl::StatusOr<std::optional<RecordPage>> page = source->Next(wake_up);
-    if (!AwaitHeld()) return;
-    if (!page.ok()) {
-      context_->on_error(lease_.shard_id, page.status());
-      if (!Pause(backoff_.Next()) || !OpenSource()) return;
-      continue;
-    }
-    if (page->has_value()) {
-      const bool at_end = (*page)->at_end;
-      if ((*page)->follows_skip && !ReportSkip(**page)) return;
-      Take(**std::move(page));
-      if (at_end && EndShard()) return;
+    if (std::optional<v1::ConsumeBatch> message = shard_->Next(wake_up)) {
+      if (!Take(*std::move(message))) return;
+    } else if (shard_->mode() == HeldShard::Mode::kAtReadEnd) {
+      Retry([this] { return processor_->OnReadEnd(*this); });
+      return;
     } else if (absl::Now() >= wake_up) {
-      RecordBatch none;
-      none.behind_latest = progress().behind_latest;
-      Process(none);
+      RecordBatch none{.behind_latest = progress().behind_latest};
+      Process(none, 0);
     }
   }
 }
 
-void ShardConsumer::Take(RecordPage page) {
-  RecordBatch batch;
-  const auto records_max = static_cast<size_t>(context_->reading.records_max);
-  batch.records.reserve(std::min(records_max, page.records.size()));
-  for (size_t i = 0; i < page.records.size(); ++i) {
-    read_through_ = page.records[i].position.sequence_number;
-    const absl::Status opened =
-        opener_.Add(std::move(page.records[i]), skip_to_, &batch.records);
-    if (!opened.ok()) context_->on_error(lease_.shard_id, opened);
-    const bool is_last = i + 1 == page.records.size();
-    if (batch.records.empty()) continue;
-    if (!is_last && batch.records.size() < records_max) continue;
-    batch.behind_latest = page.behind_latest;
-    if (!Process(batch)) return;
-    batch.records.clear();
+bool ShardConsumer::Take(v1::ConsumeBatch first) {
+  Delivery delivery{context_.buffers.Take()};
+  std::optional<v1::ConsumeBatch> message = std::move(first);
+  while (message.has_value()) {
+    const absl::Status expanded = delivery.buffers->views.Assign(*message);
+    if (!expanded.ok()) {
+      context_.on_error(lease_.shard_id, expanded);
+      shard_->OnCorruptBlock();
+      break;
+    }
+    if (!Decode(*message, delivery)) return false;
+    if (message->position().starts_with("end")) {
+      if (Deliver(delivery)) EndShard(message->position());
+      return false;
+    }
+    delivery.position = message->position();
+    delivery.is_urgent |= message->wants_progress();
+    decoded_ = std::max(decoded_, ParsePosition(delivery.position));
+    if (delivery.count == 0 || delivery.bytes >= kJoinedBytesMax) break;
+    message = shard_->Next(absl::InfinitePast());
   }
-  if (!page.skipped_to.empty()) CheckpointSkip({page.skipped_to, 0});
-  absl::MutexLock lock(&mu_);
-  in_hand_since_.reset();
-  progress_.behind_latest = page.behind_latest;
+  const bool goes_on = Deliver(delivery);
+  context_.buffers.Return(std::move(delivery.buffers));
+  return goes_on;
 }
 
-// Otherwise every later owner of a quiet shard would report the skip again.
-// Once the processor has a position that it may checkpoint, it must stay valid.
-void ShardConsumer::CheckpointSkip(const RecordPosition& position) {
+bool ShardConsumer::Decode(v1::ConsumeBatch& message, Delivery& delivery) {
+  const RecordViews& views = delivery.buffers->views;
+  if (message.skipped_expired_records() &&
+      !(Deliver(delivery) && ReportSkip(message, views)))
+    return false;
+  RecordBatch& batch = delivery.buffers->batch;
+  batch.behind_latest = absl::Milliseconds(message.millis_behind_latest());
   {
-    absl::MutexLock lock(&mu_);
-    if (given_.has_value() || lease_.pending_checkpoint.has_value()) return;
+    const absl::MutexLock lock(&mu_);
+    progress_.filtered_records += message.filtered_count();
+    progress_.behind_latest = batch.behind_latest;
   }
-  const absl::Status status = Send(CheckpointAt(position));
-  if (!status.ok()) return context_->on_error(lease_.shard_id, status);
-  absl::MutexLock lock(&mu_);
-  NoteCheckpoint(position);
+  const auto next = [&] {
+    return delivery.count < batch.records.size()
+               ? &batch.records[delivery.count]
+               : &batch.records.emplace_back();
+  };
+  for (const RecordView& view : views) {
+    view.CopyTo(next());
+    if (!Add(/*may_be_packed=*/true, delivery)) return false;
+  }
+  for (v1::UnpackedRecord& record : *message.mutable_user_records()) {
+    MoveRecord(record, next());
+    if (!Add(/*may_be_packed=*/!options_.reading.unpack, delivery))
+      return false;
+  }
+  return true;
 }
 
-// Until it is processed. False: the lease is not held any more.
-bool ShardConsumer::Process(RecordBatch& batch) {
-  const size_t records = batch.records.size();
-  uint64_t bytes = 0;
-  for (const UserRecord& record : batch.records) bytes += record.bytes();
-  while (AwaitHeld()) {
-    if (!batch.records.empty()) {
-      absl::MutexLock lock(&mu_);
-      given_ = accepted_ = batch.records.back().position;
-      in_hand_since_ = batch.records.front().approximate_arrival_timestamp;
-    }
-    SetInCall(true);
-    const absl::Status status = processor_->ProcessByMove(batch, *this);
-    if (status.ok()) {
-      SetInCall(false);
-      backoff_.Reset();
-      OnProcessed(batch, records, bytes);
-      return true;
-    }
+// Takes the record that follows those of the delivery.
+bool ShardConsumer::Add(bool may_be_packed, Delivery& delivery) {
+  std::vector<UserRecord>& records = delivery.buffers->batch.records;
+  size_t end = delivery.count;
+  if (may_be_packed && opener_.MayBePacked(records[end])) {
+    UserRecord packed = std::move(records[end]);
+    records.resize(end);
+    const absl::Status opened =
+        opener_.Add(std::move(packed), decoded_, &records);
+    if (!opened.ok()) context_.on_error(lease_.shard_id, opened);
+    end = records.size();
+  } else if (records[end].position > decoded_) {
+    ++end;
+  }
+  for (; delivery.count < end; ++delivery.count)
+    delivery.bytes += records[delivery.count].bytes();
+  return std::cmp_less(delivery.count, options_.reading.records_max) ||
+         Deliver(delivery);
+}
+
+bool ShardConsumer::Deliver(Delivery& delivery) {
+  std::string position = std::exchange(delivery.position, "");
+  RecordBatch& batch = delivery.buffers->batch;
+  const size_t count = std::exchange(delivery.count, 0);
+  if (count > 0) {
+    batch.records.resize(count);
+    position = std::max(
+        position, PositionText(opener_.Stored(batch.records.back().position)));
+  }
+  if (const auto record = ParsePosition(position))
+    read_through_ = std::max(read_through_, record->sequence_number);
+  if (count > 0 && !Process(batch, std::exchange(delivery.bytes, 0)))
+    return false;
+  if (position.empty()) return true;
+  FollowWithCheckpoint(position);
+  shard_->Advance(position, std::exchange(delivery.is_urgent, false));
+  return true;
+}
+
+bool ShardConsumer::Process(RecordBatch& batch, uint64_t bytes) {
+  // The processor may move the records away.
+  const size_t count = batch.records.size();
+  const absl::Time start = absl::Now();
+  if (count > 0) {
+    const absl::MutexLock lock(&mu_);
+    given_ = batch.records.back().position;
+    in_hand_since_ = batch.records.front().approximate_arrival_timestamp;
+  }
+  const auto call = [&] {
     {
-      absl::MutexLock lock(&mu_);
-      ++progress_.process_errors;
+      const absl::MutexLock lock(&mu_);
+      if (count > 0) accepted_ = given_;
+    }
+    absl::Status status = processor_->ProcessByMove(batch, *this);
+    const absl::MutexLock lock(&mu_);
+    if (!status.ok()) {
       accepted_ = progress_.processed;
+    } else if (count > 0) {
+      progress_.records += count;
+      progress_.bytes += bytes;
+      progress_.processed = given_;
     }
-    context_->on_error(lease_.shard_id, status);
-    const absl::Duration pause = backoff_.Next();
-    const absl::Duration to_wake_up = processor_->NextWakeUp() - absl::Now();
-    const bool sooner = to_wake_up > absl::ZeroDuration() && to_wake_up < pause;
-    if (!Pause(sooner ? to_wake_up : pause)) return false;
+    return status;
+  };
+  const bool is_done = context_.handler ? HandleEach(batch) : Retry(call);
+  if (is_done && count > 0 && options_.on_batch) {
+    options_.on_batch({lease_.shard_id, count, bytes, absl::Now() - start,
+                       batch.behind_latest});
+  }
+  const absl::MutexLock lock(&mu_);
+  in_hand_since_.reset();
+  return is_done;
+}
+
+bool ShardConsumer::Retry(absl::FunctionRef<absl::Status()> call) {
+  for (backoff_.Reset(); shard_->AwaitHeld();) {
+    shard_->SetInCall(true);
+    const absl::Status status = call();
+    shard_->SetInCall(!status.ok());
+    if (status.ok()) return true;
+    OnFailure(status);
+    absl::Duration pause = backoff_.Next();
+    if (processor_ != nullptr) {
+      const absl::Duration sleep = processor_->NextWakeUp() - absl::Now();
+      if (sleep > absl::ZeroDuration()) pause = std::min(pause, sleep);
+    }
+    shard_->Pause(pause);
   }
   return false;
 }
 
-// The batch's records may have been moved away.
-void ShardConsumer::OnProcessed(const RecordBatch& batch, size_t records,
-                                uint64_t bytes) {
-  if (records == 0) return;
-  absl::MutexLock lock(&mu_);
-  progress_.records += records;
-  progress_.bytes += bytes;
-  progress_.behind_latest = batch.behind_latest;
-  progress_.processed = given_;
+void ShardConsumer::OnFailure(const absl::Status& status) {
+  context_.on_error(lease_.shard_id, status);
+  const absl::MutexLock lock(&mu_);
+  ++progress_.process_errors;
 }
 
-// False when it is to end. Waits while the lease is neither known to be held
-// nor to be lost.
-bool ShardConsumer::AwaitHeld() {
-  absl::MutexLock lock(&mu_);
-  while (mode_ == Mode::kRunning && !Held()) {
-    mu_.AwaitWithTimeout(absl::Condition(this, &ShardConsumer::NotRunning),
-                         absl::Milliseconds(100));
+bool ShardConsumer::ReportSkip(const v1::ConsumeBatch& message,
+                               const RecordViews& views) {
+  SkippedRecords skipped;
+  if (decoded_.has_value())
+    skipped.after_sequence_number = decoded_->sequence_number;
+  if (!views.empty())
+    skipped.before_sequence_number = views[0].sequence_number();
+  if (!message.user_records().empty())
+    skipped.before_sequence_number = message.user_records(0).sequence_number();
+  {
+    const absl::MutexLock lock(&mu_);
+    ++progress_.skips;
   }
-  return mode_ == Mode::kRunning;
+  context_.on_error(lease_.shard_id,
+                    MakeError(absl::StatusCode::kOutOfRange, kRecordsSkipped,
+                              "", kRecordsSkippedText));
+  return Retry([&] { return processor_->OnSkip(skipped); });
 }
 
-bool ShardConsumer::Pause(absl::Duration pause) {
-  absl::MutexLock lock(&mu_);
-  return !mu_.AwaitWithTimeout(
-      absl::Condition(this, &ShardConsumer::NotRunning), pause);
-}
-
-// True when the end is checkpointed.
-bool ShardConsumer::EndShard() {
-  while (AwaitHeld()) {
-    absl::Status status;
-    SetInCall(true);
-    if (!end_processed_) status = processor_->OnShardEnd(*this);
-    end_processed_ = status.ok();
-    SetInCall(!end_processed_);
-    if (status.ok()) {
-      v1::ShardCheckpoint checkpoint = MakeCheckpoint();
-      checkpoint.mutable_checkpoint()->set_kind(v1::ShardPosition::SHARD_END);
-      SetGivingUp(true);
-      status = Send(std::move(checkpoint));
-      SetGivingUp(status.ok());
-    }
-    at_end_ = status.ok();
-    if (at_end_) return true;
-    context_->on_error(lease_.shard_id, status);
-    if (!Pause(backoff_.Next())) return false;
-  }
-  return false;
+void ShardConsumer::EndShard(const std::string& end) {
+  is_at_end_ = Retry([this] { return processor_->OnShardEnd(*this); });
+  if (!is_at_end_) return;
+  shard_->CheckpointLater(end);
+  shard_->Advance(end, /*is_urgent=*/true);
 }
 
 // --- checkpoints ---
 
-bool ShardConsumer::Held() const {
-  return mode_ != Mode::kLost &&
-         LeaseNow() < std::min(held_until_, hand_off_by_);
-}
-
-bool ShardConsumer::holds_lease() const {
-  absl::MutexLock lock(&mu_);
-  return Held();
-}
-
-bool ShardConsumer::was_lost() const {
-  absl::MutexLock lock(&mu_);
-  return mode_ == Mode::kLost;
-}
-
-bool ShardConsumer::is_ending() const {
-  absl::MutexLock lock(&mu_);
-  return mode_ != Mode::kRunning;
-}
-
-bool ShardConsumer::CheckpointLater(const RecordPosition& position) {
-  if (context_->reading.checkpoint == CheckpointMode::kExplicit) return false;
-  absl::MutexLock lock(&mu_);
-  if (!checkpoints_itself_ || position > given_) return false;
-  if (position > checkpoint_later_) checkpoint_later_ = position;
-  return true;
-}
-
-bool ShardConsumer::HasDeliveredUntil(absl::Time time) {
-  if (read_through_.empty()) return false;
-  const absl::StatusOr<bool> complete =
-      IsCompleteUntil(context_->client, lease_.stream_name, lease_.shard_id,
-                      read_through_, time);
-  if (!complete.ok()) context_->on_error(lease_.shard_id, complete.status());
-  return complete.value_or(false);
+void ShardConsumer::FollowWithCheckpoint(absl::string_view position) {
+  const absl::MutexLock lock(&mu_);
+  // A checkpoint would remove the pending state.
+  const bool has_marked_all =
+      marked_ == given_ && !has_pending_ &&
+      !(given_.has_value() &&
+        absl::StartsWith(position, given_->sequence_number));
+  if (is_automatic_ || has_marked_all) shard_->CheckpointLater(position);
 }
 
 absl::Status ShardConsumer::CheckMayCheckpoint(
     const RecordPosition& position) const {
-  absl::MutexLock lock(&mu_);
-  if (!Held()) return LeaseLost(lease_.shard_id);
-  if (given_.has_value() && position <= *given_) return absl::OkStatus();
-  return MakeError(
-      absl::StatusCode::kInvalidArgument, kInvalidArgument, kCheckpointCall,
-      absl::StrCat(
-          "cannot checkpoint ", lease_.shard_id, " at ",
-          position.sequence_number, "/", position.sub_sequence_number,
-          given_.has_value()
-              ? absl::StrCat(": it is after the last delivered record, ",
-                             given_->sequence_number, "/",
-                             given_->sub_sequence_number)
-              : ": no record has been delivered yet"));
+  if (!holds_lease()) return shard_->LeaseLost();
+  const absl::MutexLock lock(&mu_);
+  const auto text = [](const RecordPosition& at) {
+    return absl::StrCat(at.sequence_number, "/", at.sub_sequence_number);
+  };
+  const std::optional<RecordPosition> current =
+      is_automatic_ ? std::max(marked_, progress_.processed) : marked_;
+  std::string why;
+  if (!given_.has_value()) {
+    why = "no record has been delivered yet";
+  } else if (position > *given_) {
+    why = "it is after the last delivered record, " + text(*given_);
+  } else if (position < current) {
+    why = "it is before the current checkpoint, " + text(current.value());
+  } else if (!IsFullSequenceNumber(position.sequence_number)) {
+    why = "a sequence number has 56 digits";
+  } else {
+    return absl::OkStatus();
+  }
+  return MakeError(absl::StatusCode::kInvalidArgument,
+                   "InvalidArgumentException", "Checkpoint",
+                   absl::StrCat("cannot checkpoint ", lease_.shard_id, " at ",
+                                text(position), ": ", why));
+}
+
+void ShardConsumer::Mark(const RecordPosition& position) {
+  {
+    const absl::MutexLock lock(&mu_);
+    if (position <= marked_) return;
+    marked_ = position;
+    has_pending_ = false;
+  }
+  NoteProgress();
+  FollowWithCheckpoint(shard_->position());
 }
 
 absl::Status ShardConsumer::Checkpoint(const RecordPosition& position) {
   CLIENT_RETURN_IF_ERROR(CheckMayCheckpoint(position));
-  CLIENT_RETURN_IF_ERROR(Send(CheckpointAt(position)));
-  absl::MutexLock lock(&mu_);
-  NoteCheckpoint(position);
+  CLIENT_RETURN_IF_ERROR(shard_->Commit(PositionText(opener_.Stored(position)),
+                                        context_.client.options().timeout));
+  Mark(position);
   return absl::OkStatus();
 }
 
 absl::Status ShardConsumer::Checkpoint() {
   std::optional<RecordPosition> position;
   {
-    absl::MutexLock lock(&mu_);
+    const absl::MutexLock lock(&mu_);
     position = accepted_;
   }
-  if (!position.has_value()) return absl::OkStatus();
-  return Checkpoint(*position);
+  return position.has_value() ? Checkpoint(*position) : absl::OkStatus();
+}
+
+bool ShardConsumer::CheckpointLater(const RecordPosition& position) {
+  if (options_.reading.checkpoint == CheckpointMode::kExplicit) return false;
+  {
+    const absl::MutexLock lock(&mu_);
+    if (is_automatic_ || position > given_) return false;
+  }
+  shard_->CheckpointLater(PositionText(opener_.Stored(position)));
+  Mark(position);
+  return true;
 }
 
 absl::Status ShardConsumer::Prepare(const RecordPosition& position,
                                     absl::string_view state) {
   CLIENT_RETURN_IF_ERROR(CheckMayCheckpoint(position));
-  v1::ShardCheckpoint checkpoint = CheckpointAt(position);
-  checkpoint.set_pending(true);
-  checkpoint.set_pending_state(std::string(state));
-  return Send(std::move(checkpoint));
-}
-
-v1::ShardCheckpoint ShardConsumer::MakeCheckpoint() const {
-  v1::ShardCheckpoint checkpoint;
-  checkpoint.set_shard_id(lease_.shard_id);
-  checkpoint.set_lease_counter(counter_);
-  return checkpoint;
-}
-
-v1::ShardCheckpoint ShardConsumer::CheckpointAt(
-    const RecordPosition& position) const {
-  v1::ShardCheckpoint checkpoint = MakeCheckpoint();
-  v1::ShardPosition& at = *checkpoint.mutable_checkpoint();
-  at.set_kind(v1::ShardPosition::SEQUENCE_NUMBER);
-  at.set_sequence_number(position.sequence_number);
-  at.set_sub_sequence_number(opener_.Stored(position).sub_sequence_number);
-  return checkpoint;
-}
-
-absl::Status ShardConsumer::Send(v1::ShardCheckpoint checkpoint) {
+  {
+    const absl::MutexLock lock(&mu_);
+    has_pending_ = true;
+  }
+  // If the node stored it later, it would remove the state.
+  const std::string current = shard_->checkpoint();
+  CLIENT_RETURN_IF_ERROR(
+      shard_->Commit(current, context_.client.options().timeout));
+  const RecordPosition stored = std::max(
+      opener_.Stored(position), ParsePosition(current).value_or(position));
   v1::CheckpointRequest request;
-  *request.mutable_worker() = worker_;
-  *request.add_checkpoints() = std::move(checkpoint);
+  *request.mutable_worker() = shard_->worker();
+  v1::ShardCheckpoint& pending = *request.add_checkpoints();
+  pending.set_shard_id(lease_.shard_id);
+  pending.set_lease_counter(shard_->assigned().lease_counter());
+  pending.set_pending(true);
+  pending.set_pending_state(std::string(state));
+  v1::ShardPosition& at = *pending.mutable_checkpoint();
+  at.set_kind(v1::ShardPosition::SEQUENCE_NUMBER);
+  at.set_sequence_number(stored.sequence_number);
+  at.set_sub_sequence_number(stored.sub_sequence_number);
   CLIENT_ASSIGN_OR_RETURN(const v1::CheckpointResponse response,
-                          context_->client.Checkpoint(request));
-  if (response.results_size() != 1) {
-    return absl::InternalError(
-        "the Checkpoint response does not have exactly one result");
+                          context_.client.Checkpoint(request));
+  for (const v1::LeaseResult& result : response.results()) {
+    if (result.error_code().empty()) return absl::OkStatus();
+    if (result.error_code() == kLeaseLost) break;
+    return MakeError(result.error_code() == "LimitExceededException"
+                         ? absl::StatusCode::kResourceExhausted
+                         : absl::StatusCode::kInvalidArgument,
+                     result.error_code(), "Checkpoint", result.error_message());
   }
-  const absl::Status status = StatusOf(response.results(0), lease_.shard_id);
-  if (Reason(status) == kLeaseLost) {
-    {
-      absl::MutexLock lock(&mu_);
-      StopProcessing();
-    }
-    context_->on_change();  // The next heartbeat tells the consumer.
-  }
-  return status;
+  return shard_->LeaseLost();
 }
 
-void ShardConsumer::Release() {
-  v1::ReleaseLeasesRequest request;
-  *request.mutable_worker() = worker_;
-  v1::LeaseRef& lease = *request.add_leases();
-  lease.set_shard_id(lease_.shard_id);
-  lease.set_lease_counter(counter_);
-  const auto response = context_->client.ReleaseLeases(request);
-  // Tried again with the next heartbeat.
-  if (!response.ok()) context_->on_error(lease_.shard_id, response.status());
+bool ShardConsumer::HasDeliveredUntil(absl::Time time) {
+  if (read_through_.empty()) return false;
+  const absl::StatusOr<bool> complete =
+      IsCompleteUntil(context_.client, lease_, read_through_, time);
+  if (!complete.ok()) context_.on_error(lease_.shard_id, complete.status());
+  return complete.value_or(false);
 }
 
 }  // namespace trireme::client

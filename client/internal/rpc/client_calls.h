@@ -26,6 +26,8 @@ Stub& StubOf(const Endpoint& endpoint) {
     return *endpoint.queues;
   } else if constexpr (std::is_same_v<Stub, v1::Schemas::Stub>) {
     return *endpoint.schemas;
+  } else if constexpr (std::is_same_v<Stub, v1::Inspection::Stub>) {
+    return *endpoint.inspection;
   } else if constexpr (std::is_same_v<Stub, v1::Cluster::Stub>) {
     return *endpoint.cluster;
   } else {

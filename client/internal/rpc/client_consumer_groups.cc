@@ -104,6 +104,11 @@ Client::ResetConsumerGroupShard(
               &v1::ConsumerGroups::Stub::ResetConsumerGroupShard, request);
 }
 
+absl::StatusOr<v1::SkipRecordResponse> Client::SkipRecord(
+    const v1::SkipRecordRequest& request) {
+  return Call(Repeat::kFreely, &v1::ConsumerGroups::Stub::SkipRecord, request);
+}
+
 absl::Status Client::DeleteConsumerGroup(absl::string_view stream,
                                          absl::string_view group) {
   v1::DeleteConsumerGroupRequest request;

@@ -169,4 +169,9 @@ absl::StatusOr<v1::ListShardsResponse> Client::ListShards(
   return all;
 }
 
+absl::StatusOr<v1::SearchRecordsResponse> Client::SearchRecords(
+    const v1::SearchRecordsRequest& request) {
+  return Call(Repeat::kFreely, &v1::Inspection::Stub::SearchRecords, request);
+}
+
 }  // namespace trireme::client

@@ -24,6 +24,8 @@ namespace {
 
 // Answers hold up to 10 MiB of records and their framing.
 constexpr int kMessageBytesMax = 32 << 20;
+// A record that the node has decompressed for Consume can have 64 MiB.
+constexpr int kUnpackedMessageBytesMax = 96 << 20;
 
 // What one more attempt may take on an address that refused before.
 constexpr absl::Duration kSecondAttempt = absl::Milliseconds(100);
@@ -58,7 +60,8 @@ grpc::ChannelArguments Arguments(
     bool is_for_uploads = false,
     absl::Duration connect_timeout = kConnectTimeout) {
   grpc::ChannelArguments arguments;
-  arguments.SetMaxReceiveMessageSize(kMessageBytesMax);
+  arguments.SetMaxReceiveMessageSize(is_for_uploads ? kUnpackedMessageBytesMax
+                                                    : kMessageBytesMax);
   arguments.SetMaxSendMessageSize(kMessageBytesMax);
   if (!is_for_uploads) {
     arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, 20'000);
@@ -182,6 +185,10 @@ void Endpoint::RetireUploads(const Endpoint& connection) const {
   if (uploads.get() == &connection) uploads = nullptr;
 }
 
+std::shared_ptr<grpc::Channel> Endpoint::NewConsumeConnection() const {
+  return NewConnectionTo(*this, /*is_for_uploads=*/true);
+}
+
 bool Endpoint::Responds(absl::Duration timeout, Cancellation& stop) const {
   // The connection attempt must not time out first, which looks like a refusal.
   const std::shared_ptr<grpc::Channel> own =
@@ -255,6 +262,7 @@ std::unique_ptr<Endpoint> Endpoints::Make(const std::string& address) const {
   endpoint->channels = v1::Channels::NewStub(endpoint->channel);
   endpoint->queues = v1::Queues::NewStub(endpoint->channel);
   endpoint->schemas = v1::Schemas::NewStub(endpoint->channel);
+  endpoint->inspection = v1::Inspection::NewStub(endpoint->channel);
   endpoint->credentials = credentials_;
   endpoint->tokens = tokens_;
   return endpoint;

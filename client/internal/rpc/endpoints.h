@@ -32,6 +32,7 @@
 #include "trireme/v1/channels.grpc.pb.h"
 #include "trireme/v1/cluster.grpc.pb.h"
 #include "trireme/v1/consumer_groups.grpc.pb.h"
+#include "trireme/v1/inspection.grpc.pb.h"
 #include "trireme/v1/queues.grpc.pb.h"
 #include "trireme/v1/records.grpc.pb.h"
 #include "trireme/v1/schemas.grpc.pb.h"
@@ -70,6 +71,7 @@ struct Endpoint {
   std::unique_ptr<v1::Channels::Stub> channels;
   std::unique_ptr<v1::Queues::Stub> queues;
   std::unique_ptr<v1::Schemas::Stub> schemas;
+  std::unique_ptr<v1::Inspection::Stub> inspection;
   std::shared_ptr<grpc::ChannelCredentials> credentials;
   mutable SubscriptionChannels subscriptions;
   std::shared_ptr<KeyTokens> tokens;  // Null: calls are nobody's.
@@ -84,6 +86,9 @@ struct Endpoint {
   std::shared_ptr<const Endpoint> ForUploads() const;
   // A call on `connection` has had no response, so later calls get a new one.
   void RetireUploads(const Endpoint& connection) const;
+
+  // The same kind of connection, on which heartbeats do not wait behind puts.
+  std::shared_ptr<grpc::Channel> NewConsumeConnection() const;
 
   // Says in a call whose it is; before the call begins.
   void Identify(grpc::ClientContext* context) const;

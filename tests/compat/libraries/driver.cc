@@ -171,6 +171,17 @@ class Printer : public RecordProcessor {
   bool is_done_ = false;
 };
 
+absl::Status AwaitEnd(Consumer consumer, const sigset_t& blocked) {
+  const std::jthread stopper([&] {
+    int number = 0;
+    sigwait(&blocked, &number);
+    consumer.RequestStop();
+  });
+  absl::Status ended = consumer.Wait();
+  ::kill(::getpid(), SIGTERM);
+  return ended;
+}
+
 absl::Status Consume(Client& client, const Arguments& arguments,
                      const sigset_t& blocked) {
   ConsumerOptions options;
@@ -181,17 +192,56 @@ absl::Status Consume(Client& client, const Arguments& arguments,
     if (Reason(status) == kRecordsSkipped) Say("expired", shard);
   };
   std::atomic<int64_t> left = std::stol(arguments.at(3));
-  Consumer consumer(client, std::move(options), [&](const ShardLease& lease) {
-    return std::make_unique<Printer>(lease.shard_id, &left);
-  });
-  const std::jthread stopper([&] {
-    int number = 0;
-    sigwait(&blocked, &number);
-    consumer.RequestStop();
-  });
-  absl::Status ended = consumer.Wait();
-  ::kill(::getpid(), SIGTERM);
-  return ended;
+  return AwaitEnd(Consumer(client, std::move(options),
+                           [&](const ShardLease& lease) {
+                             return std::make_unique<Printer>(lease.shard_id,
+                                                              &left);
+                           }),
+                  blocked);
+}
+
+absl::Status Double(const UserRecord& record, RecordContext& context) {
+  if (record.data == "drop") return absl::OkStatus();
+  for (const char* suffix : {"a", "b"})
+    context.outputs.push_back({.data = record.data + suffix});
+  return absl::OkStatus();
+}
+
+absl::Status Handle(Client& client, absl::string_view command,
+                    const Arguments& arguments, const sigset_t& blocked) {
+  ConsumerOptions options{.stream_name = arguments.at(0),
+                          .without_group = arguments.at(1) == "-"};
+  if (!options.without_group) options.group_name = arguments.at(1);
+  RecordHandler handler = [command](const UserRecord& record,
+                                    RecordContext& context) {
+    const std::string text = record.partition_key + " " + record.data;
+    if (command == "retry" && record.data == "bad") {
+      Say("attempt", text);
+      return absl::InternalError("bad record");
+    }
+    if (command == "hang" && record.data == "hang") {
+      Say("hanging", context.lease.shard_id);
+      absl::SleepFor(absl::InfiniteDuration());
+    }
+    Say("record", text);
+    return absl::OkStatus();
+  };
+  options.reading.until_end = command == "drain" || command == "retry";
+  if (command == "relay") {
+    options.output_stream_name = arguments.at(2);
+    options.lease_duration = absl::Milliseconds(std::stol(arguments.at(3)));
+    handler = Double;
+  } else if (command == "retry") {
+    options.dead_letter_stream_name = arguments.at(2);
+  } else if (command == "hang") {
+    options.lease_duration = absl::Seconds(3);
+    options.reading.stall_timeout =
+        absl::Milliseconds(std::stol(arguments.at(2)));
+    options.reading.stall_warning = options.reading.stall_timeout / 2;
+  } else if (arguments.size() > 2) {
+    options.reading.filter.partition_keys = {arguments[2]};
+  }
+  return AwaitEnd(Consumer(client, options, handler), blocked);
 }
 
 std::string Variable(const char* name) {
@@ -215,7 +265,8 @@ absl::Status Run(absl::string_view command, const Arguments& arguments) {
   if (command == "share") return Share(*client, arguments);
   if (command == "forget") return Forget(*client, arguments);
   if (command == "trace") return Trace(*client, arguments);
-  return Consume(*client, arguments, blocked);
+  if (command == "consume") return Consume(*client, arguments, blocked);
+  return Handle(*client, command, arguments, blocked);
 }
 
 }  // namespace

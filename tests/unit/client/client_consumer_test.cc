@@ -1,4 +1,5 @@
 // A Consumer in a group of its own, on a server that gives it every shard.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <map>
@@ -7,12 +8,16 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
+#include "absl/synchronization/notification.h"
+#include "client/batch_processor.h"
 #include "client/consumer.h"
 #include "client/error.h"
 #include "tests/unit/client/fake_client_test.h"
 
 namespace trireme::client {
 namespace {
+
+using ::testing::ElementsAre;
 
 constexpr char kFirstShard[] = "shardId-000000000000";
 constexpr absl::Duration kConsumerPatience = absl::Seconds(20);
@@ -98,6 +103,10 @@ class ConsumerTest : public FakeClientTest {
                                   record.sequence_number();
                          })
         .sequence_number();
+  }
+  std::string Stored() {
+    const auto any = [](const v1::ShardPosition& /*at*/) { return true; };
+    return fake_.AwaitCheckpoint("s", "g", kFirstShard, any).sequence_number();
   }
 
   Journal journal_;
@@ -193,14 +202,182 @@ TEST_F(ConsumerTest, WhatIsDoneOfARefusedBatchCanBeCheckpointed) {
   EXPECT_EQ(CheckpointOf(first), first.sequence_number());
 }
 
-TEST_F(ConsumerTest, AWorkerThatWasExpiredJoinsAgain) {
+TEST_F(ConsumerTest, ABrokenCallRepeatsNothingAndLosesNoLease) {
   Put("a");
-  fake_.FailNext("Heartbeat",
-                 testing::TypedError(grpc::StatusCode::FAILED_PRECONDITION,
-                                     "WorkerExpiredException", "too late"));
   Consumer consumer(*client_, Options(), NoteAll());
+  ASSERT_TRUE(consumer.AwaitCaughtUp(kConsumerPatience).ok());
+  // A policy that is wrong for a while does not end the worker.
+  fake_.FailNext("ConsumeStep", {grpc::StatusCode::PERMISSION_DENIED, "no"});
+  ASSERT_TRUE(fake_.AwaitCall("Consume", 2));
+  Put("b");
+  ASSERT_TRUE(consumer.AwaitCaughtUp(kConsumerPatience).ok());
+  EXPECT_THAT(journal_.lines(), ElementsAre("0 a", "0 b"));
+  EXPECT_EQ(consumer.metrics().broken_calls, 1U);
+  EXPECT_EQ(consumer.metrics().leases_gained, 1U);
+}
+
+TEST_F(ConsumerTest, TheNodeDecodesABlockThatTheClientCannot) {
+  for (const char* data : {"a", "b"}) Put(data);
+  fake_.SetReadFault(testing::FakeTrireme::Fault::kCorruptBlock);
+  ConsumerOptions options = Options();
+  options.reading.until_end = true;
+  EXPECT_TRUE(Consumer(*client_, options, NoteAll()).Wait().ok());
+  EXPECT_THAT(journal_.lines(), ElementsAre("0 a", "0 b", "0 hand-off"));
+  EXPECT_FALSE(fake_.consume_open().accepts_blocks());
+}
+
+TEST_F(ConsumerTest, AShardsNextProcessorWaitsForTheOneThatHasLostIt) {
+  class Hangs : public Notes {
+   public:
+    Hangs(Journal& journal, const ShardLease& lease, absl::Notification& end)
+        : Notes(journal, lease), end_(end) {}
+    absl::Status Process(const RecordBatch& batch, Checkpointer& to) override {
+      absl::Status noted = Notes::Process(batch, to);
+      end_.WaitForNotification();
+      return noted;
+    }
+
+   private:
+    absl::Notification& end_;
+  };
+  Put("a");
+  absl::Notification end;
+  Consumer consumer(*client_, Options(), [&](const ShardLease& lease) {
+    return std::make_unique<Hangs>(journal_, lease, end);
+  });
   ASSERT_TRUE(journal_.AwaitLines(1));
-  EXPECT_EQ(fake_.calls("JoinConsumerGroup"), 2);
+  fake_.TakeShard(kFirstShard);
+  while (consumer.metrics().leases_gained < 2)
+    ASSERT_TRUE(fake_.AwaitCall("ConsumeStep", fake_.calls("ConsumeStep") + 1));
+  end.Notify();
+  ASSERT_TRUE(journal_.AwaitLines(3));
+  EXPECT_THAT(journal_.lines(), ElementsAre("0 a", "0 lost", "0 a"));
+  EXPECT_EQ(consumer.metrics().leases_lost, 1U);
+}
+
+TEST_F(ConsumerTest, ReadingStartsAfterTheChosenPosition) {
+  for (const char* data : {"a", "b", "c"}) Put(data);
+  ConsumerOptions options = Options();
+  options.reading.until_end = true;
+  options.choose_position = [this](const ShardLease&) {
+    return RecordPosition{fake_.records("s")[1].sequence_number()};
+  };
+  EXPECT_TRUE(Consumer(*client_, options, NoteAll()).Wait().ok());
+  EXPECT_THAT(journal_.lines(), ElementsAre("0 c", "0 hand-off"));
+}
+
+// It checkpoints the records whose n is 1, and no others.
+class MarksOnes : public RecordProcessor {
+ public:
+  absl::Status Process(const RecordBatch& batch, Checkpointer& to) override {
+    for (const UserRecord& record : batch.records) {
+      if (record.data == R"({"n":1})") return to.Checkpoint(record.position);
+    }
+    return absl::OkStatus();
+  }
+};
+
+TEST_F(ConsumerTest, AnExplicitCheckpointPassesOnlyFilteredRecords) {
+  ConsumerOptions options = Options();
+  options.reading.checkpoint = CheckpointMode::kExplicit;
+  options.reading.filter.patterns = {R"({"data": {"n": [1, 2]}})"};
+  options.reading.until_end = true;
+  const auto stored_after = [&](const char* data) {
+    Put(data);
+    Put(R"({"n":3})");
+    Consumer consumer(*client_, options, [](const ShardLease&) {
+      return std::make_unique<MarksOnes>();
+    });
+    EXPECT_TRUE(consumer.Wait().ok());
+    return Stored();
+  };
+  const std::string first = stored_after(R"({"n":1})");
+  EXPECT_EQ(first, fake_.records("s")[1].sequence_number());
+  EXPECT_EQ(stored_after(R"({"n":2})"), first);
+}
+
+absl::Status DoubleUnlessBad(const UserRecord& record, RecordContext& context) {
+  context.outputs.push_back({.data = record.data + record.data});
+  return record.data == "bad" ? absl::InternalError("no") : absl::OkStatus();
+}
+
+TEST_F(ConsumerTest, AFailingRecordBecomesADeadLetterWithoutItsOutputs) {
+  for (const char* data : {"a", "bad", "c"}) Put(data);
+  ConsumerOptions options = Options();
+  options.output_stream_name = "out";
+  options.dead_letter_stream_name = "dead";
+  options.max_attempts = 2;
+  options.reading.until_end = true;
+  Consumer consumer(*client_, options, DoubleUnlessBad);
+  EXPECT_TRUE(consumer.Wait().ok());
+  std::vector<std::string> outputs;
+  for (const v1::Output& output : fake_.outputs()) {
+    outputs.push_back(absl::StrCat(output.partition_key(), " ", output.data(),
+                                   " ", output.error(), output.attempts()));
+  }
+  EXPECT_THAT(outputs, ElementsAre("k aa 0", "k bad no2", "k cc 0"));
+  const ConsumerMetrics metrics = consumer.metrics();
+  EXPECT_EQ(metrics.records, 2U);
+  EXPECT_EQ(metrics.dead_letters, 1U);
+  EXPECT_EQ(metrics.process_errors, 2U);
+}
+
+TEST_F(ConsumerTest, WithoutDeadLettersTheLastAttemptStopsBeforeTheRecord) {
+  for (const char* data : {"a", "bad", "c"}) Put(data);
+  ConsumerOptions options = Options();
+  options.output_stream_name = "out";
+  options.max_attempts = 1;
+  EXPECT_TRUE(
+      absl::IsInternal(Consumer(*client_, options, DoubleUnlessBad).Wait()));
+  EXPECT_EQ(Stored(), fake_.records("s")[0].sequence_number());
+  options.output_stream_name = "";
+  Put("d");
+  const auto emit = [](const UserRecord& /*record*/, RecordContext& context) {
+    context.outputs.emplace_back();
+    return absl::OkStatus();
+  };
+  EXPECT_THAT(std::string(Consumer(*client_, options, emit).Wait().message()),
+              ::testing::HasSubstr("output_stream_name is not set"));
+}
+
+class FailsAtC : public BatchFunction {
+ public:
+  explicit FailsAtC(Journal& journal) : journal_(journal) {}
+  BatchResult Handle(const Batch& batch) override {
+    journal_.Add(batch.records.front().data);
+    if (batch.records.front().data != "c") return {};
+    return {absl::InternalError("no")};
+  }
+
+ private:
+  Journal& journal_;
+};
+
+TEST_F(ConsumerTest, TheEndOfAReadWaitsForBatchesThatFail) {
+  for (const char* data : {"a", "b", "c", "d"}) Put(data);
+  const auto factory = MakeBatchProcessorFactory(
+      {.batch_size = 2, .max_retry_attempts = 2, .checkpoint_when_idle = false},
+      [this](const ShardLease&) {
+        return std::make_unique<FailsAtC>(journal_);
+      });
+  ConsumerOptions options = Options();
+  options.reading.until_end = true;
+  EXPECT_TRUE(Consumer(*client_, options, factory.value()).Wait().ok());
+  EXPECT_THAT(journal_.lines(), ElementsAre("a", "c", "c", "c"));
+  EXPECT_EQ(Stored(), fake_.records("s").back().sequence_number());
+}
+
+TEST_F(ConsumerTest, ABatchThatFailsIsNotCheckpointed) {
+  for (const char* data : {"a", "b", "c", "d"}) Put(data);
+  const auto factory = MakeBatchProcessorFactory(
+      {.batch_size = 2, .checkpoint_when_idle = false},
+      [this](const ShardLease&) {
+        return std::make_unique<FailsAtC>(journal_);
+      });
+  Consumer consumer(*client_, Options(), factory.value());
+  ASSERT_TRUE(journal_.AwaitLines(3));
+  consumer.Stop();
+  EXPECT_EQ(Stored(), fake_.records("s")[1].sequence_number());
 }
 
 TEST_F(ConsumerTest, AGroupThatWasDeletedIsNotMadeAgain) {
@@ -247,7 +424,14 @@ TEST_F(ConsumerTest, WhatRepeatingDoesNotCureEndsIt) {
   ConsumerOptions of_no_lease = Options();
   of_no_lease.lease_duration = absl::ZeroDuration();
   EXPECT_EQ(end_of(of_no_lease), "InvalidArgumentException");
-  fake_.FailNext("Heartbeat",
+  ConsumerOptions of_no_group = Options();
+  of_no_group.group_name = "";
+  EXPECT_EQ(end_of(of_no_group), "InvalidArgumentException");
+  fake_.FailNext("Consume", {grpc::StatusCode::UNIMPLEMENTED, ""});
+  EXPECT_THAT(
+      std::string(Consumer(*client_, Options(), NoteAll()).Wait().message()),
+      ::testing::HasSubstr("upgrade the nodes first"));
+  fake_.FailNext("ConsumeStep",
                  testing::TypedError(grpc::StatusCode::FAILED_PRECONDITION,
                                      "WorkerReplacedException", "another"));
   EXPECT_EQ(end_of(Options()), "WorkerReplacedException");

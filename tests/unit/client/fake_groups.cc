@@ -1,4 +1,4 @@
-// FakeTrireme's consumer groups: the newest worker has all leases.
+// FakeTrireme's calls that administer consumer groups.
 #include <utility>
 
 #include "tests/unit/client/fake_answers.h"
@@ -18,87 +18,6 @@ constexpr int kLeasesPerPage = 2;
 class FakeTrireme::GroupsService : public v1::ConsumerGroups::Service {
  public:
   explicit GroupsService(FakeTrireme& fake) : fake_(fake) {}
-
-  Status JoinConsumerGroup(grpc::ServerContext*,
-                           const v1::JoinConsumerGroupRequest* in,
-                           v1::JoinConsumerGroupResponse* out) override {
-    absl::MutexLock lock(&fake_.mu_);
-    if (Status s = fake_.Enter("JoinConsumerGroup"); !s.ok()) return s;
-    if (fake_.Find(in->stream_name()) == nullptr) {
-      return NotFound("Stream " + in->stream_name());
-    }
-    if (in->existing_only() &&
-        !fake_.groups_.contains({in->stream_name(), in->group_name()})) {
-      return NotFound("Consumer group");
-    }
-    Group& group = fake_.groups_[{in->stream_name(), in->group_name()}];
-    group.stream = in->stream_name();
-    group.worker_id = in->worker_id();
-    if (group.number == 0) group.number = fake_.groups_.size();
-    if (!group.description.has_settings()) {
-      *group.description.mutable_settings() = in->settings();
-    }
-    out->mutable_worker()->set_group_number(group.number);
-    out->mutable_worker()->set_worker_number(++group.worker_number);
-    *out->mutable_settings() = group.description.settings();
-    return Status::OK;
-  }
-
-  Status Heartbeat(grpc::ServerContext*, const v1::HeartbeatRequest* in,
-                   v1::HeartbeatResponse* out) override {
-    absl::MutexLock lock(&fake_.mu_);
-    if (Status s = fake_.Enter("Heartbeat"); !s.ok()) return s;
-    Group* group = Find(in->worker());
-    if (group == nullptr) return Expired();
-    for (const Shard& shard : fake_.Find(group->stream)->shards) {
-      const v1::Shard& description = shard.description;
-      const v1::ShardPosition& at = group->checkpoints[description.shard_id()];
-      const std::string& parent = description.parent_shard_id();
-      const bool waits = !parent.empty() && !IsAtEnd(*group, parent);
-      if (waits || at.kind() == v1::ShardPosition::SHARD_END) continue;
-      v1::WorkerLease& lease = *out->add_leases();
-      lease.set_shard_id(description.shard_id());
-      lease.set_lease_counter(group->worker_number);
-      *lease.mutable_details()->mutable_checkpoint() = at;
-      *lease.mutable_details()->mutable_hash_key_range() =
-          description.hash_key_range();
-    }
-    return Status::OK;
-  }
-
-  Status Checkpoint(grpc::ServerContext*, const v1::CheckpointRequest* in,
-                    v1::CheckpointResponse* out) override {
-    absl::MutexLock lock(&fake_.mu_);
-    if (Status s = fake_.Enter("Checkpoint"); !s.ok()) return s;
-    Group* group = Find(in->worker());
-    if (group == nullptr) return Expired();
-    for (const v1::ShardCheckpoint& one : in->checkpoints()) {
-      v1::LeaseResult& result = *out->add_results();
-      // A periodic checkpoint may arrive after the one of the shard's end.
-      if (IsAtEnd(*group, one.shard_id()) &&
-          one.checkpoint().kind() != v1::ShardPosition::SHARD_END) {
-        result.set_error_code("LeaseLostException");
-        continue;
-      }
-      group->checkpoints[one.shard_id()] = one.checkpoint();
-    }
-    return Status::OK;
-  }
-
-  Status ReleaseLeases(grpc::ServerContext*, const v1::ReleaseLeasesRequest* in,
-                       v1::ReleaseLeasesResponse* out) override {
-    for (int i = 0; i < in->leases_size(); ++i) out->add_results();
-    return Status::OK;
-  }
-
-  Status LeaveConsumerGroup(grpc::ServerContext*,
-                            const v1::LeaveConsumerGroupRequest* in,
-                            v1::LeaveConsumerGroupResponse*) override {
-    absl::MutexLock lock(&fake_.mu_);
-    if (Status s = fake_.Enter("LeaveConsumerGroup"); !s.ok()) return s;
-    if (Group* group = Find(in->worker())) group->worker_id.clear();
-    return Status::OK;
-  }
 
   Status ListConsumerGroups(grpc::ServerContext*,
                             const v1::ListConsumerGroupsRequest* in,
@@ -179,26 +98,6 @@ class FakeTrireme::GroupsService : public v1::ConsumerGroups::Service {
   }
 
  private:
-  static Status Expired() {
-    return TypedError(StatusCode::FAILED_PRECONDITION, "WorkerExpiredException",
-                      "no such worker");
-  }
-  // The group of which it is the worker.
-  Group* Find(const v1::WorkerHandle& worker)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(fake_.mu_) {
-    for (auto& [name, group] : fake_.groups_) {
-      if (group.number == worker.group_number() &&
-          group.worker_number == worker.worker_number()) {
-        return &group;
-      }
-    }
-    return nullptr;
-  }
-  static bool IsAtEnd(const Group& group, const std::string& shard) {
-    const auto at = group.checkpoints.find(shard);
-    return at != group.checkpoints.end() &&
-           at->second.kind() == v1::ShardPosition::SHARD_END;
-  }
   Status CheckUnused(const std::string& stream, const std::string& name)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(fake_.mu_) {
     const auto found = fake_.groups_.find({stream, name});

@@ -84,7 +84,8 @@ FakeTrireme::FakeTrireme(std::string cluster_id)
       streams_service_(MakeStreams()),
       records_service_(MakeRecords()),
       cluster_service_(MakeCluster()),
-      groups_service_(MakeGroups()) {
+      groups_service_(MakeGroups()),
+      consumers_service_(MakeConsumers()) {
   grpc::EnableDefaultHealthCheckService(true);
   grpc::ServerBuilder builder;
   builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(),
@@ -94,6 +95,7 @@ FakeTrireme::FakeTrireme(std::string cluster_id)
   builder.RegisterService(records_service_.get());
   builder.RegisterService(cluster_service_.get());
   builder.RegisterService(groups_service_.get());
+  builder.RegisterService(consumers_service_.get());
   server_ = builder.BuildAndStart();
   server_->GetHealthCheckService()->SetServingStatus(
       kClusterServicePrefix + cluster_id_, true);

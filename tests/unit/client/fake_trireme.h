@@ -1,4 +1,4 @@
-// A Trireme in memory behind a real gRPC port, for tests of clients: the four
+// A Trireme in memory behind a real gRPC port, for tests of clients: the
 // public services with typed errors, and switches that make it misbehave in the
 // ways clients must survive. Not a model of the server.
 #ifndef TRIREME_TESTS_UNIT_CLIENT_FAKE_TRIREME_H_
@@ -20,6 +20,7 @@
 #include "absl/time/time.h"
 #include "client/hash_key.h"
 #include "trireme/v1/cluster.grpc.pb.h"
+#include "trireme/v1/consume.pb.h"
 #include "trireme/v1/consumer_groups.grpc.pb.h"
 #include "trireme/v1/records.grpc.pb.h"
 #include "trireme/v1/streams.grpc.pb.h"
@@ -42,6 +43,7 @@ class FakeTrireme {
   void Shutdown();
 
   // The next `times` calls of this name fail so, before they do anything.
+  // "ConsumeStep" breaks a Consume call that is open.
   void FailNext(const std::string& call, grpc::Status status, int times = 1);
   // In the next `times` requests that hold records with this key, they fail so.
   void FailKey(const std::string& key, const std::string& error_code,
@@ -145,6 +147,21 @@ class FakeTrireme {
                                     const std::string& shard,
                                     const CheckpointTest& reached);
 
+  // The worker loses the shard, and gets it again.
+  void TakeShard(const std::string& shard) {
+    const absl::MutexLock lock(&mu_);
+    taken_shards_.push_back(shard);
+  }
+  // Those that Consume calls have reported.
+  std::vector<v1::Output> outputs() const {
+    const absl::MutexLock lock(&mu_);
+    return outputs_;
+  }
+  v1::ConsumeOpen consume_open() const {
+    const absl::MutexLock lock(&mu_);
+    return consume_open_;
+  }
+
   int calls(const std::string& call) const;
   // Waits until the call was made so often, 20 seconds at most.
   bool AwaitCall(const std::string& call, int times = 1) const;
@@ -173,10 +190,13 @@ class FakeTrireme {
   class RecordsService;
   class ClusterService;
   class GroupsService;
+  class ConsumersService;
+  class ConsumeCall;
   std::unique_ptr<grpc::Service> MakeStreams();
   std::unique_ptr<grpc::Service> MakeRecords();
   std::unique_ptr<grpc::Service> MakeCluster();
   std::unique_ptr<grpc::Service> MakeGroups();
+  std::unique_ptr<grpc::Service> MakeConsumers();
 
   struct Shard {
     v1::Shard description;
@@ -196,10 +216,7 @@ class FakeTrireme {
   };
 
   struct Group {
-    uint64_t number = 0;
-    uint64_t worker_number = 0;  // The newest one.
     std::string stream;
-    std::string worker_id;
     v1::DescribeConsumerGroupResponse description;
     std::map<std::string, v1::ShardPosition> checkpoints;  // By shard.
   };
@@ -234,6 +251,9 @@ class FakeTrireme {
   std::map<std::string, int> calls_ ABSL_GUARDED_BY(mu_);
   std::vector<std::string> reshards_ ABSL_GUARDED_BY(mu_);
   std::string subscribed_by_ ABSL_GUARDED_BY(mu_);
+  v1::ConsumeOpen consume_open_ ABSL_GUARDED_BY(mu_);
+  std::vector<v1::Output> outputs_ ABSL_GUARDED_BY(mu_);
+  std::vector<std::string> taken_shards_ ABSL_GUARDED_BY(mu_);
   std::string shard_filter_ ABSL_GUARDED_BY(mu_);
   std::string request_ ABSL_GUARDED_BY(mu_);
   struct Planned {
@@ -278,6 +298,7 @@ class FakeTrireme {
   std::unique_ptr<grpc::Service> records_service_;
   std::unique_ptr<grpc::Service> cluster_service_;
   std::unique_ptr<grpc::Service> groups_service_;
+  std::unique_ptr<grpc::Service> consumers_service_;
   std::unique_ptr<grpc::Server> server_;
   int port_ = 0;
 };

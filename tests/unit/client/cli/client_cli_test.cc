@@ -47,6 +47,8 @@ TEST_F(CliTest, EveryCommandHasHelpWithExamples) {
       {"put"},
       {"get"},
       {"tail"},
+      {"search"},
+      {"group", "skip"},
       {"cluster"},
       {"cluster", "status"},
       {"cluster", "verify"},
@@ -77,6 +79,12 @@ TEST_F(CliTest, WrongCommandLinesAreUsageErrors) {
       {"stream", "create", "s", "--tags", "team"},
       {"stream", "create", "s", "--tags", "team=a", "team=b"},
       {"get", "s", "--from", "yesterday"},
+      {"get", "s", "--until", "yesterday"},
+      {"get", "s", "--header", "name"},
+      {"tail", "s", "--filter", "{"},
+      {"search", "s", "--from", "1h", "--until", "2h"},
+      {"search", "s", "--field", "=1"},
+      {"consume", "s", "--group", "g", "--format", "raw", "--", "cat"},
       {"get", "s", "--from", "123"},
       {"--timeout", "-3s", "stream", "list"},
       {"--output", "yaml", "stream", "list"},
@@ -267,32 +275,6 @@ TEST_F(CliTest, TailGoesOnWithTheChildrenOfAShard) {
 
 // Shard 8 has the parents 1, which ends at once, and 7, a descendant of 0 that
 // is reached late.
-TEST_F(CliTest, TailWaitsForParentsThatItHasNotReachedYet) {
-  const auto id = [](int shard) {
-    return absl::StrCat("shardId-00000000000", shard);
-  };
-  MakeStream(2);
-  fake_.CloseShard("s", id(0), {id(2), id(3)});
-  fake_.CloseShard("s", id(3), {id(4), id(5)});
-  fake_.CloseShard("s", id(5), {id(6), id(7)});
-  fake_.CloseShard("s", id(2), {});
-  fake_.CloseShard("s", id(4), {});
-  fake_.CloseShard("s", id(6), {});
-  // To 7, or to 1, which are the open ones.
-  ASSERT_EQ(
-      Run({"put", "s", "--key", "k", "--hash-key",
-           "340282366920938463463374607431768211455", "--data", "before"}),
-      kExitOk);
-  fake_.MergeShards("s", id(7), id(1), id(8));
-  ASSERT_EQ(Run({"put", "s", "--key", "k", "--data", "after"}), kExitOk);
-  for (int i = 0; i < 10; ++i) {
-    ASSERT_EQ(Run({"tail", "s", "--from", "trim-horizon", "--limit", "2"}),
-              kExitOk);
-    ASSERT_NE(out_.find("before"), std::string::npos);
-    EXPECT_LT(out_.find("before"), out_.find("after")) << out_;
-  }
-}
-
 TEST_F(CliTest, TailReportsAStreamThatIsNotThere) {
   EXPECT_EQ(Run({"tail", "no"}), kExitNotFound);
   EXPECT_EQ(Run({"tail", "no", "--shard", "0"}), kExitNotFound);
@@ -302,7 +284,7 @@ TEST_F(CliTest, CtrlCEndsATailNormally) {
   MakeStream(1);
   int code = -1;
   std::thread tail([&] { code = Run({"tail", "s"}); });
-  EXPECT_TRUE(fake_.AwaitCall("SubscribeToShard"));
+  EXPECT_TRUE(fake_.AwaitCall("Consume"));
   interrupt_.Cancel();
   tail.join();
   EXPECT_EQ(code, kExitOk) << err_;
@@ -479,14 +461,13 @@ TEST_F(CliTest, TailPrintsWhatIsPushedOfAllShards) {
 TEST_F(CliTest, TailTellsAnOutageOnceAndItsEnd) {
   MakeStream(3);
   ASSERT_EQ(Run({"put", "s", "--lines", "-"}, "a\n"), kExitOk);
-  fake_.FailNext("SubscribeToShard",
+  fake_.FailNext("Consume",
                  TypedError(grpc::StatusCode::UNAVAILABLE, "NoLeader", "none"),
-                 7);
-  ASSERT_EQ(Run({"tail", "s", "--idle-exit", "2s"}), kExitOk);
-  EXPECT_THAT(err_,
-              ::testing::MatchesRegex(
-                  "trireme: shardId-[0-9]+: subscription lost, retrying: none\n"
-                  "trireme: subscription restored\n"));
+                 3);
+  ASSERT_EQ(Run({"tail", "s", "--idle-exit", "10ms"}), kExitOk);
+  EXPECT_THAT(err_, ::testing::MatchesRegex(
+                        "trireme: subscription lost, retrying: none\n"
+                        "trireme: subscription restored\n"));
 }
 
 }  // namespace

@@ -119,6 +119,33 @@ TEST_F(ConsumeCliTest, ALastCheckpointThatFailsIsAnError) {
                     HasSubstr("(2 of them not checkpointed)")));
 }
 
+TEST_F(ConsumeCliTest, ARawCopyEndsAtTheEndOfTheStream) {
+  MakeStream(1);
+  for (const char* data : {R"({"n":1})", R"({"n":2})"}) Put(data);
+  const std::vector<std::string> command = {
+      "consume",  "s",   "--group", "g",   "--ack",    "read",
+      "--format", "raw", "--until", "end", "--filter", R"({"data":{"n":[1]}})",
+      "--",       "cat"};
+  EXPECT_EQ(Run(command), kExitOk) << err_;
+  EXPECT_EQ(out_, "{\"n\":1}\n");
+  EXPECT_EQ(Run(command), kExitOk) << err_;
+  EXPECT_EQ(out_, "");
+}
+
+TEST_F(ConsumeCliTest, AProgramThatFailsAfterReadingIsNoCleanStop) {
+  MakeStream(1);
+  Put("a");
+  std::thread user([this] {
+    EXPECT_TRUE(fake_.AwaitCall("Checkpoint"));
+    interrupt_.Cancel();
+  });
+  EXPECT_EQ(Run({"consume", "s", "--group", "g", "--ack", "read", "--", "sh",
+                 "-c", "cat > /dev/null; exit 3"}),
+            kExitFailed);
+  user.join();
+  EXPECT_THAT(err_, HasSubstr("may have dropped records"));
+}
+
 TEST_F(ConsumeCliTest, WhatCannotWorkIsSaidAtOnce) {
   EXPECT_EQ(Run({"consume", "s", "--group", "g", "--", "cat"}), kExitNotFound);
   MakeStream(1);
@@ -142,7 +169,7 @@ TEST_F(ConsumeCliTest, WhatCannotWorkIsSaidAtOnce) {
                  "cat"}),
             kExitUsage);
   EXPECT_THAT(err_, HasSubstr("'5h' is outside the range of 1s to 1h"));
-  EXPECT_EQ(fake_.calls("JoinConsumerGroup"), 0);
+  EXPECT_EQ(fake_.calls("Consume"), 0);
 }
 
 TEST_F(ConsumeCliTest, WhatAGroupHasOtherwiseIsTold) {

@@ -81,7 +81,7 @@ TEST_F(FunctionCliTest, AWorkerThatCannotWorkDoesNotJoinTheGroup) {
     EXPECT_EQ(Consume(arguments, ""), kExitUsage) << err_;
     EXPECT_THAT(err_, ::testing::HasSubstr(error));
   }
-  EXPECT_EQ(fake_.calls("JoinConsumerGroup"), 0);
+  EXPECT_EQ(fake_.calls("Consume"), 0);
 }
 
 }  // namespace
