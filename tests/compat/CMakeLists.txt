@@ -103,6 +103,7 @@ trireme_grpc_test(grpc_protos grpc/protos.py)
 trireme_grpc_test(libraries_python libraries/python_test.py)
 trireme_grpc_test(libraries_python_batches libraries/python_batches_test.py)
 trireme_grpc_test(libraries_python_programs libraries/python_programs_test.py)
+trireme_grpc_test(libraries_python_workers libraries/python_workers_test.py)
 trireme_grpc_test(libraries_packages libraries/packages_test.py)
 trireme_grpc_test(libraries_pipelining libraries/pipelining_test.py)
 trireme_grpc_test(libraries_reading libraries/reading_test.py

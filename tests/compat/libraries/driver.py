@@ -102,6 +102,65 @@ def subscribe(client, stream, positions_file, limit):
         path.write_text(json.dumps(subscriber.positions()))
 
 
+def outputs_of(record):
+    if record.data != b"drop":
+        yield record.data + b"a"
+        yield record.data + b"b"
+
+
+def reader_to_end(client, stream, group, key):
+    options = {"until_end": True, "filter": key and trireme.Filter(keys=[key])}
+    if group == "-":
+        return client.subscriber(stream, **options)
+    return client.consumer(stream, group, **options)
+
+
+def retry_options(dead):
+    retries = {"max_attempts": 3, "retry_backoff": 0.01}
+    return {"until_end": True, "dead_letter_stream": dead, **retries}
+
+
+def reject_bad(record):
+    say("attempt", record.key, record.data.decode())
+    if record.data == b"bad":
+        raise ValueError("bad record")
+    say_record(record)
+
+
+def stall_options(stall_ms):
+    seconds = int(stall_ms) / 1000
+    stalls = {"stall_warning": seconds / 2, "stall_timeout": seconds}
+    return consumer_options(3_000) | stalls
+
+
+def relay(client, stream, group, target, lease_ms):
+    with client.relay(stream, group, target, **consumer_options(lease_ms)) as worker:
+        signal.signal(signal.SIGTERM, lambda *_: worker.stop())
+        worker.run(outputs_of)
+
+
+def drain(client, stream, group, key=None):
+    with reader_to_end(client, stream, group, key) as reader:
+        for record in reader:
+            say_record(record)
+
+
+def retry(client, stream, group, dead):
+    with client.consumer(stream, group, **retry_options(dead)) as consumer:
+        consumer.run(reject_bad)
+
+
+def hang(client, stream, group, stall_ms):
+    with client.consumer(stream, group, **stall_options(stall_ms)) as consumer:
+        signal.signal(signal.SIGTERM, lambda *_: consumer.stop())
+        for record in consumer:
+            if record.data == b"hang":
+                signal.signal(signal.SIGTERM, signal.SIG_DFL)
+                say("hanging", record.shard_id)
+                threading.Event().wait()
+            say_record(record)
+
+
 async def produce_async(client, stream):
     async with client.producer(stream) as producer:
         for key, data, *headers in map(str.split, sys.stdin):
@@ -138,6 +197,36 @@ async def consume_async(client, stream, group, lease_ms, limit):
             count += 1
             if count == int(limit):
                 consumer.stop()
+
+
+async def relay_async(client, stream, group, target, lease_ms):
+    options = consumer_options(lease_ms)
+    async with client.relay(stream, group, target, **options) as worker:
+        asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, worker.stop)
+        await worker.run(outputs_of)
+
+
+async def drain_async(client, stream, group, key=None):
+    async with reader_to_end(client, stream, group, key) as reader:
+        async for record in reader:
+            say_record(record)
+
+
+async def retry_async(client, stream, group, dead):
+    async with client.consumer(stream, group, **retry_options(dead)) as consumer:
+        await consumer.run(reject_bad)
+
+
+async def hang_async(client, stream, group, stall_ms):
+    loop = asyncio.get_running_loop()
+    async with client.consumer(stream, group, **stall_options(stall_ms)) as consumer:
+        loop.add_signal_handler(signal.SIGTERM, consumer.stop)
+        async for record in consumer:
+            if record.data == b"hang":
+                loop.remove_signal_handler(signal.SIGTERM)
+                say("hanging", record.shard_id)
+                await asyncio.Event().wait()
+            say_record(record)
 
 
 async def run_async(command, *arguments):

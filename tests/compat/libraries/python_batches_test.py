@@ -24,11 +24,17 @@ import trireme
 import zstandard
 from google.rpc import error_details_pb2, status_pb2
 from trireme import _batcher
-from trireme._encoding import Compressor, DecompressionError
+from trireme._encoding import Compressor, DecompressionError, Decompressor
 from trireme._put_buffer import PutBuffer
-from trireme._records import ALL_HASH_KEYS, Unpacker
+from trireme._records import records_of
+from trireme.v1 import (
+    consume_pb2,
+    consume_pb2_grpc,
+    records_pb2_grpc,
+    streams_pb2,
+    streams_pb2_grpc,
+)
 from trireme.v1 import records_pb2 as pb
-from trireme.v1 import records_pb2_grpc, streams_pb2, streams_pb2_grpc
 
 FIRST, STEP = 10**55, 1 << 80
 HEADERS = ("trace", b"\0\xff"), ("größe", b""), ("trace", b"2")
@@ -37,6 +43,10 @@ Stored = collections.namedtuple("Stored", "key data headers", defaults=[()])
 
 def number_at(place):
     return str(FIRST + place * STEP)
+
+
+def position_at(place, sub_sequence_number=1 << 20):
+    return f"{number_at(place)}/{sub_sequence_number:07d}"
 
 
 def shard_of(key, shards):
@@ -65,9 +75,8 @@ def block_of(records, place=0, **changes):
 
 
 def unpacked(*blocks):
-    event = pb.SubscribeToShardEvent(blocks=blocks)
-    pages = Unpacker(False).pages_of(event, "s", ALL_HASH_KEYS)
-    return list(itertools.chain.from_iterable(pages))
+    batch = consume_pb2.ConsumeBatch(shard_id="s", blocks=blocks)
+    return records_of(batch, Decompressor())
 
 
 def contents_of(records):
@@ -170,14 +179,20 @@ class Node(records_pb2_grpc.RecordsServicer, streams_pb2_grpc.StreamsServicer):
 
 
 class NodeTestCase(unittest.TestCase):
-    def connect(self, node):
+    def serve(self, node):
         server = grpc.server(concurrent.futures.ThreadPoolExecutor(4))
         records_pb2_grpc.add_RecordsServicer_to_server(node, server)
         streams_pb2_grpc.add_StreamsServicer_to_server(node, server)
+        if hasattr(node, "Consume"):
+            consume_pb2_grpc.add_ConsumersServicer_to_server(node, server)
         address = f"127.0.0.1:{server.add_insecure_port('127.0.0.1:0')}"
         server.start()
         self.addCleanup(server.stop, None)
-        return self.enterContext(trireme.Client(address))
+        return address
+
+    def connect(self, *nodes, **options):
+        addresses = list(map(self.serve, nodes))
+        return self.enterContext(trireme.Client(addresses, **options))
 
 
 def numbered(count, every_with_headers=0):
@@ -348,6 +363,41 @@ class BatchingTest(unittest.TestCase):
         self.assertEqual(later, [False] * 31 + [True])
 
 
+class Reading(Node):
+    """Its shard has three blocks of the same records. It always sends all of them."""
+
+    def __init__(self, records, second_block):
+        super().__init__(1)
+        self.records, self.openings = records, []
+        self.blocks = block_of(records), second_block, block_of(records, 6)
+
+    def Consume(self, requests, context):
+        self.openings.append(opening := next(requests).open)
+        response = consume_pb2.ConsumeResponse
+        yield response(opened={"progress_interval_ms": 1_000})
+        if not opening.shards:
+            position = opening.positions.get("0")
+            yield response(assigned={"shard_id": "0", "position": position})
+        yield response(confirmed={"valid_until_ms": 1 << 53})
+        for first, block in zip((0, 3, 6), self.blocks, strict=True):
+            batch = {"shard_id": "0", "position": position_at(first + 2)}
+            if opening.accepts_blocks:
+                yield response(batch=batch | {"blocks": [block]})
+                continue
+            batch["user_records"] = [
+                {
+                    "sequence_number": number_at(place),
+                    "partition_key": key,
+                    "data": data,
+                    "headers": [{"name": n, "value": v} for n, v in headers],
+                }
+                for place, (key, data, headers) in enumerate(self.records, first)
+            ]
+            yield response(batch=batch)
+        for _ in requests:
+            yield response(confirmed={})
+
+
 class BlocksTest(NodeTestCase):
     RECORDS = Stored("größe", b"(a"), Stored("", b"", HEADERS), Stored("k", b"c")
 
@@ -408,32 +458,8 @@ class BlocksTest(NodeTestCase):
         self.assertTrue(1_000 < errors < 4_500, errors)
 
     def subscribe(self, block, **options):
-        """The shard has a good block, `block`, and a good one, and is then closed."""
-        records, requests = self.RECORDS * 3, []
-
-        class Reading(Node):
-            def SubscribeToShard(self, request, context):
-                requests.append(request)
-                start = int(request.starting_position.sequence_number or FIRST)
-                for first in range((start - FIRST) // STEP // 3 * 3, 9, 3):
-                    event = pb.SubscribeToShardEvent()
-                    if first < 6:
-                        event.continuation_sequence_number = number_at(first + 2)
-                    if request.accepts_blocks:
-                        good = block_of(records[:3], first)
-                        event.blocks.append(block if first == 3 else good)
-                    for place in () if event.blocks else range(first, first + 3):
-                        key, data, headers = records[place]
-                        event.records.add(
-                            sequence_number=number_at(place),
-                            partition_key=key,
-                            data=data,
-                            headers=[{"name": n, "value": v} for n, v in headers],
-                        )
-                    yield event
-
-        client = self.connect(Reading(1))
-        return client.subscriber("s", **options), requests
+        node = Reading(self.RECORDS, block)
+        return self.connect(node).subscriber("s", **options), node.openings
 
     def test_a_block_that_cannot_be_decompressed_is_read_again_as_records(self):
         frame = zstandard.compress(encoded(*self.RECORDS))
@@ -446,24 +472,38 @@ class BlocksTest(NodeTestCase):
         numbers = [one.sequence_number for one in read]
         self.assertEqual(numbers, list(map(number_at, range(9))))
         self.assertEqual([one.accepts_blocks for one in requests], [True, False])
-        start = requests[1].starting_position
-        self.assertEqual(start.type, pb.AT_SEQUENCE_NUMBER)
-        self.assertEqual(start.sequence_number, number_at(3))
+        self.assertEqual(requests[1].shards[0].position, position_at(2))
 
     def test_a_corrupt_block_ends_the_reader_before_its_records(self):
         subscriber, _ = self.subscribe(block_of(self.RECORDS, 3, record_count=2))
         self.assertEqual(contents_of(next(subscriber.batches())), list(self.RECORDS))
         for _ in range(2):
             self.assertRaisesRegex(trireme.Error, "CorruptBlock", next, subscriber)
-        self.assertEqual(subscriber.positions(), {"0": f"{number_at(2)}/0"})
+        self.assertEqual(subscriber.positions(), {"0": position_at(2)})
 
     def test_a_reader_resumes_and_stops_inside_a_block(self):
-        positions = {"0": f"{number_at(3)}/0"}
+        positions = {"0": position_at(3, 0)}
         subscriber, _ = self.subscribe(block_of(self.RECORDS, 3), positions=positions)
         for record in subscriber:
             self.assertEqual(record.sequence_number, number_at(4))
             subscriber.stop()
-        self.assertEqual(subscriber.positions(), {"0": f"{number_at(4)}/0"})
+        self.assertEqual(subscriber.positions(), {"0": position_at(4, 0)})
+
+    def test_a_reader_passes_over_nodes_of_release_0_4(self):
+        newer = Reading(self.RECORDS, block_of(self.RECORDS, 3))
+        subscriber = self.connect(Node(), newer).subscriber("s")
+        self.assertEqual(next(subscriber).sequence_number, number_at(0))
+        with self.assertRaisesRegex(trireme.Error, "0.5 or later, and no endpoint"):
+            self.connect(Node(), Node()).consumer("s", "g")
+
+    def test_a_reader_that_its_node_does_not_open_times_out(self):
+        class Silent(Node):
+            def Consume(self, requests, context):
+                return (None for _ in requests if False)
+
+        client = self.connect(Silent(), timeout=0.1)
+        with self.assertRaises(trireme.UnavailableError):
+            client.subscriber("s", start="latest")
 
 
 if __name__ == "__main__":

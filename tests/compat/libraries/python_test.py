@@ -6,7 +6,6 @@ import hashlib
 import inspect
 import itertools
 import os
-import random
 import subprocess
 import sys
 import unittest
@@ -22,15 +21,10 @@ sys.path.insert(0, str(TOP / "client/python/src"))
 import trireme
 import trireme.aio
 import zstandard
-from trireme._records import ALL_HASH_KEYS, Unpacker
 from trireme.v1 import records_pb2, records_pb2_grpc, streams_pb2, streams_pb2_grpc
 from trireme.v1.aggregated_record_pb2 import AggregatedRecord
 
 MAGIC = b"\xf3\x89\x9a\xc2"
-
-
-def sealed(body):
-    return MAGIC + body + hashlib.md5(body).digest()
 
 
 def aggregate_of(*keys):
@@ -39,7 +33,8 @@ def aggregate_of(*keys):
         for index, key in enumerate(keys)
     ]
     message = AggregatedRecord(partition_key_table=keys, records=records)
-    return sealed(message.SerializeToString())
+    body = message.SerializeToString()
+    return MAGIC + body + hashlib.md5(body).digest()
 
 
 def marked(frame):
@@ -47,68 +42,8 @@ def marked(frame):
     return frame[:header] + b"\0\0\0" + frame[header:]
 
 
-def unpacked(data, key="a", hash_keys=ALL_HASH_KEYS, decompress_all=False):
-    event = records_pb2.SubscribeToShardEvent()
-    event.records.add(partition_key=key, data=data)
-    pages = Unpacker(decompress_all).pages_of(event, "s", hash_keys)
-    return [one.data for page in pages for one in page]
-
-
 def take(reader, count):
     return [next(reader).data for _ in range(count)]
-
-
-class UnpackTest(unittest.TestCase):
-    def test_only_a_producers_frames_are_decompressed(self):
-        frame = zstandard.compress(b"text" * 9)
-        self.assertEqual(unpacked(frame), [frame])
-        self.assertEqual(unpacked(frame, decompress_all=True), [b"text" * 9])
-        self.assertEqual(unpacked(marked(frame), "k"), [b"text" * 9])
-        self.assertEqual(unpacked(zstandard.compress(aggregate_of("x"))), [b"x"])
-
-    def test_a_frame_that_expands_too_much_stays_compressed(self):
-        for has_size in (True, False):
-            compressor = zstandard.ZstdCompressor(write_content_size=has_size)
-            bomb = marked(compressor.compress(bytes(10 << 20)))
-            with self.assertLogs("trireme", "WARNING"):
-                self.assertEqual(unpacked(bomb), [bomb])
-
-    def test_only_the_kpls_records_of_other_shards_are_left_out(self):
-        # The MD5 of "b" begins with 92, and that of "c" with 4a.
-        both, low = aggregate_of("b", "c"), range(1 << 127)
-        self.assertEqual(unpacked(both, "a", low), [b"c"])
-        self.assertEqual(unpacked(both, "b", low), [b"b", b"c"])
-
-    def test_the_members_of_an_aggregate_inherit_its_headers(self):
-        event = records_pb2.SubscribeToShardEvent()
-        headers = [{"name": "n", "value": b"v"}]
-        event.records.add(
-            partition_key="b",
-            data=aggregate_of("b", "c"),
-            sequence_number="7",
-            headers=headers,
-        )
-        (page,) = Unpacker(False).pages_of(event, "s", ALL_HASH_KEYS)
-        expected = [
-            trireme.Record(key.encode(), key, "s", "7", place, 0, (("n", b"v"),))
-            for place, key in enumerate("bc")
-        ]
-        self.assertEqual(page, expected)
-
-    def test_mutated_records_are_unpacked_or_unchanged(self):
-        dice = random.Random(1)
-        body = aggregate_of("b", "größe")[len(MAGIC) : -16]
-        frame = marked(zstandard.compress(sealed(body)))
-        unchanged = 0
-        with self.assertLogs("trireme", "WARNING"):
-            for seed, wrap in [(body, sealed), (frame, bytes)] * 5_000:
-                mutated = bytearray(seed[: dice.randint(5, len(seed) * 2)])
-                mutated[dice.randrange(len(mutated))] = dice.randrange(256)
-                data = wrap(bytes(mutated))
-                result = unpacked(data)
-                unchanged += result == [data]
-                self.assertLess(sum(map(len, result)), 1000 * len(data))
-        self.assertTrue(1_000 < unchanged < 9_000, unchanged)
 
 
 class InterfacesTest(unittest.TestCase):
@@ -266,17 +201,29 @@ class PythonTest(DriverTest):
         ):
             self.assertEqual(take(reader, 1), [b"new"])
 
-    def test_a_subscriber_that_cannot_find_the_latest_record_times_out(self):
-        async def silence(*_):
-            yield await asyncio.Future()
-
+    def test_aggregated_and_compressed_records_arrive_as_they_were_put(self):
         self.client.create_stream(self.stream)
-        with (
-            trireme.Client(timeout=2) as client,
-            mock.patch("trireme._reader.subscribe", silence),
-            self.assertRaisesRegex(trireme.UnavailableError, "shardId-0+ of"),
-        ):
-            client.subscriber(self.stream, start="latest")
+        frame, headers = zstandard.compress(b"text" * 9), (("n", b"v"),)
+        with self.client.producer(self.stream) as producer:
+            for data in (b"plain", aggregate_of("b", "c"), marked(frame), frame):
+                producer.put(data, "b", headers=headers)
+        for decompress_all, last in ((False, frame), (True, b"text" * 9)):
+            options = {"until_end": True, "decompress_all": decompress_all}
+            with self.client.subscriber(self.stream, **options) as subscriber:
+                read = list(subscriber)
+            expected = [b"plain", b"b", b"c", b"text" * 9, last]
+            self.assertEqual([one.data for one in read], expected)
+            self.assertEqual({one.headers for one in read}, {headers})
+            self.assertEqual((read[2].key, read[2].sub_sequence_number), ("c", 1))
+
+    def test_the_positions_of_release_0_4_are_valid(self):
+        self.client.create_stream(self.stream)
+        shard_id, number = self.put_texts("1", "2")[0].result()
+        for saved, expected in ((f"{number}/0", b"2"), ("time:0", b"1")):
+            resumed = self.client.subscriber(self.stream, positions={shard_id: saved})
+            self.assertEqual(take(resumed, 1), [expected])
+        with self.assertRaisesRegex(trireme.InvalidArgumentError, "malformed"):
+            self.client.subscriber(self.stream, positions={shard_id: "7"})
 
     def test_a_resumed_subscriber_keeps_the_first_runs_start_for_quiet_shards(self):
         self.client.create_stream(self.stream)
@@ -294,9 +241,9 @@ class PythonTest(DriverTest):
         self.client.create_stream(self.stream)
         self.put_texts("1", "2")
         subscriber = self.client.subscriber(self.stream)
-        with mock.patch.object(Unpacker, "_parse", side_effect=KeyboardInterrupt):
+        with mock.patch("trireme._reader.records_of", side_effect=KeyboardInterrupt):
             self.assertRaises(KeyboardInterrupt, next, subscriber)
-        self.assertRaises(trireme.ClosedError, next, subscriber)
+        self.assertEqual(take(subscriber, 2), [b"1", b"2"])
 
     def put_requests(self):
         for data in (b"1", b"2"):

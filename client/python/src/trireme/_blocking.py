@@ -1,8 +1,8 @@
 """The blocking interface. It has the same classes and methods as `trireme.aio`."""
 
 import time
-from collections.abc import Iterator, Sequence
-from typing import Generic, Self, TypeVar, Unpack, cast
+from collections.abc import Callable, Coroutine, Iterator, Mapping, Sequence
+from typing import Any, Self, TypeVar, Unpack, cast
 
 import grpc
 
@@ -11,16 +11,25 @@ from trireme._config import ClientOptions
 from trireme._encoding import GivenHeaders, encode_headers
 from trireme._errors import BufferFullError
 from trireme._failures import current_caller
-from trireme._follower import Follower, SubscriberOptions
+from trireme._handling import Handling, Outputs
+from trireme._metrics import DeliveryMetrics, ProducerMetrics, ReaderMetrics
 from trireme._put_buffer import Delivery
+from trireme._reader import Reader
+from trireme._reader_options import (
+    ConsumerOptions,
+    RelayOptions,
+    SubscriberOptions,
+    opening_of,
+    worker_opening_of,
+)
 from trireme._records import Record
 from trireme._sender import Sender
 from trireme._session import Session, check_options, keeping
 from trireme._stub_channel import StubChannel
-from trireme._worker import ConsumerOptions, Worker
+from trireme.v1.consume_pb2 import ConsumeOpen
 from trireme.v1.streams_pb2 import StreamDescriptionSummary
 
-_Core = TypeVar("_Core", Follower, Worker)
+T = TypeVar("T")
 
 
 class Producer:
@@ -58,6 +67,9 @@ class Producer:
         with self._session.flushing(self._sender, current_caller()):
             self._session.run(self._sender.flush(timeout))
 
+    def metrics(self) -> ProducerMetrics:
+        return self._sender.buffer.metrics()
+
     def close(self, timeout: float | None = None) -> None:
         """Flushes, and gives up the records that are left after `timeout`."""
         with self._session.closing(self._sender):
@@ -71,80 +83,128 @@ class Producer:
             self.close()
 
 
-class _Reader(Generic[_Core]):
-    def __init__(self, session: Session, core: _Core) -> None:
+def _complete(work: Coroutine[Any, Any, T]) -> T:
+    """Runs a coroutine of a reader, which blocks in this interface."""
+    try:
+        work.send(None)
+    except StopIteration as end:
+        return cast(T, end.value)
+    raise AssertionError("a blocking reader has awaited a future")
+
+
+class _Reader:
+    def __init__(
+        self, session: Session, opening: ConsumeOpen, options: Mapping[str, Any]
+    ) -> None:
         self._session = session
-        self._core: _Core = core
-        self._session.run(session.open_reader(core))
+        self._core = Reader(
+            session.connection, opening, options, self._block, is_blocking=True
+        )
+        self._handling = Handling(self._core, options)
+        session.run(session.open_reader(self._core.call))
 
-    def _take(self, count: int) -> list[Record]:
+    async def _block(self, work: Coroutine[Any, Any, T]) -> T:
+        return self._session.run(work)
+
+    def _take(self, count: int) -> Coroutine[Any, Any, list[Record]]:
         self._session.origin.check()
-        while (batch := self._core.take(count)) is None:
-            if not self._session.run(self._core.wait()):
-                return []
-        return batch
+        return self._core.take(count)
 
+    def stop(self) -> None:
+        """Ends the reading. Call it from any thread or from a signal handler."""
+        self._session.origin.check()
+        self._core.call.stop()
+
+    def metrics(self) -> ReaderMetrics:
+        self._session.origin.check()
+        return self._core.metrics()
+
+    @property
+    def lag(self) -> float:
+        """How many seconds the current batch is behind its shard's newest record."""
+        return self._core.lag
+
+    def close(self) -> None:
+        self._session.origin.check()
+        try:
+            _complete(self._core.prepare_close())
+        finally:
+            self._session.run(self._session.close_reader(self._core.call))
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, _type: object, exception: object, *_: object) -> None:
+        self._core.is_aborted = exception is not None
+        with keeping(exception):
+            self.close()
+
+
+class _Iterable(_Reader):
     def __iter__(self) -> Iterator[Record]:
         self._core.begin_loop()
-        while batch := self._take(1):
+        take_quickly = self._core.take_quickly
+        while batch := self._next(1):
             yield batch[0]
-            while record := self._core.take_quickly():
+            while record := take_quickly():
                 yield record
 
     def __next__(self) -> Record:
         """It also marks the previous record as processed."""
         if record := self._core.take_quickly():
             return record
-        if batch := self._take(1):
+        if batch := self._next(1):
             return batch[0]
         raise StopIteration
 
     def batches(self, records_max: int = 1000) -> Iterator[list[Record]]:
         """Iterates over lists of records, each from one shard."""
         self._core.begin_loop()
-        while batch := self._take(records_max):
+        while batch := self._next(records_max):
             yield batch
 
-    def stop(self) -> None:
-        """Ends the iteration. Call it from any thread or from a signal handler."""
-        self._session.origin.check()
-        self._core.stop()
-
-    def close(self) -> None:
-        self._session.run(self._session.close_reader(self._core))
-
-    def __enter__(self) -> Self:
-        return self
-
-    def __exit__(self, _type: object, exception: object, *_: object) -> None:
-        with keeping(exception):
-            self.close()
+    def _next(self, count: int) -> list[Record]:
+        self._handling.check_iteration()
+        return _complete(self._take(count))
 
 
-class Consumer(_Reader[Worker]):
-    """A worker of a consumer group. Iterate over it in one thread."""
-
+class _Worker(_Reader):
     @property
     def worker_id(self) -> str:
-        return self._core.id
+        return self._core.call.opening.worker_id
 
     def holds_lease(self) -> bool:
         """Whether this worker still owns the shard of the current record."""
         self._session.origin.check()
         return self._core.holds_current()
 
-    def checkpoint(self) -> None:
-        """Marks the current record as processed, and stores all checkpoints now."""
-        self._session.run(self._core.checkpoint(self._core.finish_current()))
+
+class Consumer(_Iterable, _Worker):
+    """A worker of a consumer group. Iterate over it, or run it, in one thread."""
+
+    def run(self, handler: Callable[[Record], object]) -> None:
+        """Calls `handler` for each record, with retries and dead letters."""
+        _complete(self._handling.run(self._take, handler, has_outputs=False))
+
+    def checkpoint(self, record: Record | None = None) -> None:
+        """Marks the current record, or `record`, as processed, and checkpoints now."""
+        _complete(self._core.checkpoint(record))
 
 
-class Subscriber(_Reader[Follower]):
+class Relay(_Worker):
+    """A worker that turns one stream into another. Run it in one thread."""
+
+    def run(self, function: Callable[[Record], Outputs]) -> None:
+        """Writes what `function` returns or yields for each record, exactly once."""
+        _complete(self._handling.run(self._take, function, has_outputs=True))
+
+
+class Subscriber(_Iterable):
     """Reads a whole stream without a group. Iterate over it in one thread."""
 
     def positions(self) -> dict[str, str]:
         """Where to resume after the records that it has returned so far."""
-        self._core.finish_current()
-        return self._session.run(self._core.positions())
+        return _complete(self._core.positions())
 
 
 class Client:
@@ -174,9 +234,10 @@ class Client:
         buffer_bytes: int = 32 << 20,
         delivery_timeout: float = 120,
         compression_level: int = 1,
+        on_delivery: Callable[[DeliveryMetrics], object] | None = None,
     ) -> Producer:
         sender = self._session.new_sender(
-            stream, buffer_bytes, delivery_timeout, compression_level
+            stream, buffer_bytes, delivery_timeout, compression_level, on_delivery
         )
         return Producer(self._session, sender)
 
@@ -185,13 +246,22 @@ class Client:
     ) -> Consumer:
         """Joins the group, which it creates if necessary."""
         check_options(options, ConsumerOptions)
-        return Consumer(self._session, Worker(self._connection, stream, group, options))
+        opening = worker_opening_of(stream, group, options)
+        return Consumer(self._session, opening, options)
+
+    def relay(
+        self, stream: str, group: str, target: str, **options: Unpack[RelayOptions]
+    ) -> Relay:
+        """A worker of the group that writes its outputs to `target` exactly once."""
+        check_options(options, RelayOptions)
+        opening = worker_opening_of(stream, group, options, target)
+        return Relay(self._session, opening, options)
 
     def subscriber(
         self, stream: str, **options: Unpack[SubscriberOptions]
     ) -> Subscriber:
         check_options(options, SubscriberOptions)
-        return Subscriber(self._session, Follower(self._connection, stream, options))
+        return Subscriber(self._session, opening_of(stream, options), options)
 
     def create_stream(
         self,

@@ -40,10 +40,11 @@ _WARNING_SECONDS = 5
 # A proxy allows about 100 concurrent calls on a connection.
 _STREAMS_PER_CHANNEL = 64
 _CHANNEL_OPTIONS = [
-    ("grpc.max_receive_message_length", 32 << 20),
+    # A decompressed record can have 64 MiB.
+    ("grpc.max_receive_message_length", 80 << 20),
     ("grpc.initial_reconnect_backoff_ms", 200),
     ("grpc.max_reconnect_backoff_ms", 2_000),
-    # Otherwise gRPC buffers many megabytes for each shard of a slow reader.
+    # Otherwise gRPC buffers many megabytes for each streaming call of a slow reader.
     ("grpc.http2.bdp_probe", 0),
     ("grpc.http2.lookahead_bytes", 64 << 10),
     ("grpc.use_local_subchannel_pool", 1),
@@ -101,6 +102,7 @@ class Retries:
 class Connection:
     def __init__(self, config: Config) -> None:
         self.timeout = config.timeout
+        self.node_count = len(config.addresses)
         self._config = config
         self._current = 0
         self._avoided_until = [0.0] * len(config.addresses)

@@ -1,5 +1,6 @@
 """Encoded records and their compression (docs/guides/grpc.md#encoded-records)."""
 
+import operator
 import struct
 from collections.abc import Iterable, Mapping
 
@@ -16,6 +17,7 @@ GivenHeaders = Mapping[str, bytes | str] | Iterable[tuple[str, bytes | str]]
 PREFIX = struct.Struct("<HBBI")
 PREFIX_WITHOUT_HEADERS = struct.Struct("<H2xI")
 COMPRESSED_BYTES_MIN = 8 << 10
+KEY_CHARACTERS_MAX = 256
 
 _HEADER_PREFIX = struct.Struct("<HH")
 _HEADERS_MAX = 100
@@ -43,6 +45,19 @@ def bytes_of(value: object, what: str) -> bytes:
     if isinstance(value, (bytes, bytearray, memoryview)):
         return bytes(value)
     raise TypeError(f"{what} must be bytes or a str, not {type(value).__name__}")
+
+
+def check_route(key: str | None, hash_key: int | None) -> None:
+    if not (key is None or isinstance(key, str)):
+        raise TypeError(f"the key must be a str, not {type(key).__name__}")
+    if not (key is None or 0 < len(key) <= KEY_CHARACTERS_MAX):
+        raise invalid(f"the key has {len(key)} characters; it must have 1 to 256")
+    if not (hash_key is None or 0 <= operator.index(hash_key) < 1 << 128):
+        raise invalid(f"the hash key is {hash_key}; it must be 0 to 2**128 - 1")
+
+
+def check_headers(headers: GivenHeaders) -> Headers:
+    return split_body(b"".join(encoded := encode_headers(headers)), len(encoded))[0]
 
 
 def encode_headers(headers: GivenHeaders) -> list[bytes]:

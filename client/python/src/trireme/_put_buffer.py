@@ -7,6 +7,7 @@ wave's seal. Only the library's loop seals, takes and finishes waves.
 
 import collections
 import copy
+import dataclasses
 import itertools
 import math
 import operator
@@ -18,9 +19,11 @@ from typing import Any, NamedTuple
 
 from trireme import _exit
 from trireme._encoding import (
+    KEY_CHARACTERS_MAX,
     PREFIX,
     PREFIX_WITHOUT_HEADERS,
     bytes_of,
+    check_route,
     has_headers,
     sequence_number_at,
 )
@@ -28,12 +31,12 @@ from trireme._errors import ClosedError, Error, invalid, log
 from trireme._failures import Caller, Failure, Failures, current_caller
 from trireme._fork import Origin
 from trireme._latch import Latch
+from trireme._metrics import DeliveryHook, DeliveryMetrics, ProducerMetrics
 
 _WAVE_BYTES_MAX = 8 << 20
 _RECORD_BYTES_MAX = 10 << 20
 _RECORD_OVERHEAD_BYTES = 256
-_KEY_CHARACTERS_MAX = 256
-_SAFE_DATA_BYTES = _RECORD_BYTES_MAX - _KEY_CHARACTERS_MAX
+_SAFE_DATA_BYTES = _RECORD_BYTES_MAX - KEY_CHARACTERS_MAX
 # A put adds its encoded record, its route and its caller to a wave's inbox. One object
 # for all three would keep the garbage collector busy.
 _FIELDS = 3
@@ -60,7 +63,8 @@ class Wave:
     """
 
     def __init__(self, seconds: float, origin: Origin) -> None:
-        self.open_until = monotonic() + seconds  # Its timeout counts from then.
+        self.opened_at = monotonic()
+        self.open_until = self.opened_at + seconds  # Its timeout counts from then.
         self.size = 0  # An estimate, for the puts.
         # Within these limits, a put needs no other checks of the wave or the buffer.
         self.checked_size = 0
@@ -158,6 +162,7 @@ class PutBuffer:
     ) -> None:
         """It calls `wake` when there is a new wave."""
         self.failures = Failures()
+        self.hook: DeliveryHook | None = None
         self._origin = Origin()
         self._stream = stream
         self._bytes_max = bytes_max
@@ -170,6 +175,7 @@ class PutBuffer:
         self._has_had_headers = False
 
         # Only the loop changes the rest.
+        self.counters = ProducerMetrics()
         self._taken = 0  # Of the oldest waves.
         self._is_closed = False
 
@@ -193,7 +199,7 @@ class PutBuffer:
             and hash_key is None
             and headers is None
             and key.isascii()
-            and 0 < (key_size := len(key)) <= _KEY_CHARACTERS_MAX
+            and 0 < (key_size := len(key)) <= KEY_CHARACTERS_MAX
             and (data_size := len(data)) < _SAFE_DATA_BYTES
         ):
             route = key.encode()
@@ -238,17 +244,13 @@ class PutBuffer:
         hash_key: int | None,
         headers: list[bytes] | None,
     ) -> tuple[bytes, Route]:
+        check_route(key, hash_key)
         if key is None:
             key = str(next(self._made_up_keys))
-        elif not isinstance(key, str):
-            raise TypeError(f"the key must be a str, not {type(key).__name__}")
-        elif not 0 < len(key) <= _KEY_CHARACTERS_MAX:
-            raise invalid(f"the key has {len(key)} characters; it must have 1 to 256")
         route: Route
         route = key_bytes = bytes_of(key, "the key")
         if hash_key is not None:
-            if not 0 <= (route := operator.index(hash_key)) < 1 << 128:
-                raise invalid(f"the hash key is {route}; it must be 0 to 2**128 - 1")
+            route = operator.index(hash_key)
             self._has_had_hash_keys = True
         body, header_count = bytes_of(data, "the data"), 0
         if headers:
@@ -281,6 +283,11 @@ class PutBuffer:
         wave.checked_until = self._origin.checked_until
         return wave
 
+    def metrics(self) -> ProducerMetrics:
+        self._origin.check()
+        size = sum(map(_size_of, self._waves.copy()))
+        return dataclasses.replace(self.counters, buffered_bytes=size)
+
     def last_wave(self) -> Wave | None:
         """The newest one that has records without outcomes."""
         return next((one for one in reversed(self._waves.copy()) if one.inbox), None)
@@ -310,11 +317,20 @@ class PutBuffer:
             wave.failures[place] = error, failures[caller]
         if wave.records:
             self.failures.add_wave(list(failures.values()))
+            self._count(wave)
         if wave.errors:
             count, first = len(wave.errors), next(iter(wave.errors.values()))
             log.error("%d of the records for %s failed: %s", count, self._stream, first)
         wave.inbox, wave.records, wave.routes = list(_SEAL), [], []
         wave.done.set()
+
+    def _count(self, wave: Wave) -> None:
+        stored, failed = len(wave.records) - len(wave.errors), len(wave.errors)
+        self.counters.records += stored
+        self.counters.failed_records += failed
+        if self.hook:
+            seconds = monotonic() - wave.opened_at
+            self.hook.report(DeliveryMetrics(stored, failed, seconds))
 
     async def wait(self, timeout: float | None) -> bool:
         """Returns whether all earlier records have their outcomes."""

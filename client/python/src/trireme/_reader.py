@@ -1,402 +1,327 @@
-"""Passes the records of many shards from the library's loop to one iterating user.
+"""Passes the records of a reader's call to one iterating user.
 
-Each shard has at most one event that is waiting or being processed. The user's thread
-unpacks it into pages of records. A record counts as processed once the user asks for
-the next.
+A record counts as processed once the user asks for the next. The coroutines run in the
+user's thread or task, and both interfaces share them: in the blocking one, they block.
 """
 
-import asyncio
 import bisect
-import collections
-import contextlib
-import functools
+import dataclasses
+import inspect
 import math
+import operator
 import time
-from collections.abc import AsyncGenerator, Callable, Coroutine, Iterator, Mapping
-from typing import Any, TypedDict
+from collections.abc import Awaitable, Callable, Coroutine, Mapping
+from typing import Any, Protocol, TypeVar
 
-from trireme import _loop
 from trireme._connection import Connection
-from trireme._encoding import DecompressionError
-from trireme._errors import ClosedError, Error, UnavailableError, invalid, log
-from trireme._records import WHOLE_RECORD, Record, Unpacker
-from trireme._subscription import (
-    Position,
-    Start,
-    after,
-    at_arrival_of,
-    has_records,
-    position_of,
-    resume_at,
-    subscribe,
+from trireme._consume_call import ConsumeCall
+from trireme._encoding import DecompressionError, Decompressor
+from trireme._errors import (
+    ClosedError,
+    LeaseLostError,
+    UnavailableError,
+    WorkerReplacedError,
+    invalid,
 )
-from trireme.v1 import records_pb2 as pb
+from trireme._metrics import BatchMetrics, ReaderMetrics
+from trireme._outputs import Report
+from trireme._reader_options import seconds_of
+from trireme._records import NeedsUnpacking, Record, records_of
+from trireme._shards import END, Batch, Shard, lease_clock
+from trireme.v1 import consume_pb2 as pb
 
-_CHECK_SECONDS = 0.05
+T = TypeVar("T")
 _QUICK_SECONDS = 100e-6  # A fork takes much longer.
-_SKIP_WARNING = (
-    "skipping records that have expired, were trimmed or were lost in a restore"
-)
+_RECENT_SECONDS = 5
+_position_of = operator.attrgetter("position")
 
 
-class ReaderOptions(TypedDict, total=False):
-    start: Start
-    idle_timeout: float | None
-    on_records_expired: Callable[[str], object]
-    decompress_all: bool
+class OnLoop(Protocol):
+    """Runs a coroutine on the library's loop."""
 
-
-# It also counts the time for which the machine is suspended, on Linux.
-lease_clock: Callable[[], float] = time.monotonic
-if boot_time := getattr(time, "CLOCK_BOOTTIME", None):
-    lease_clock = functools.partial(time.clock_gettime, boot_time)
-
-
-def seconds_of(name: str, value: object) -> float:
-    if isinstance(value, bool) or not isinstance(value, int | float) or not value >= 0:
-        raise invalid(f"{name} is {value!r}; use a number of seconds, or leave it out")
-    return value
-
-
-class Page:
-    """Only the user's thread changes it."""
-
-    def __init__(self, records: list[Record]) -> None:
-        self.records = records
-        self.taken = 0  # The user has got so many.
-        self.processed = 0
-
-
-class Shard:
-    def __init__(
-        self,
-        shard_id: str,
-        hash_keys: range,
-        start: pb.StartingPosition,
-        done: Position | None,
-    ) -> None:
-        self.id = shard_id
-        self.hash_keys = hash_keys
-        self.start = start
-        self._done = done  # Before the page.
-        self.is_revoked = False  # The user gets no more of its records.
-        self.page = Page([])
-        self.pages: Iterator[list[Record]] | None = None  # The rest of the last event.
-        self.unreadable: DecompressionError | None = None  # That event.
-        self.is_idle = asyncio.Event()  # No event is waiting or being processed.
-        self.is_idle.set()
-        self.has_begun = False
-        # Where the last event has ended, if it is processed and had caught up.
-        self.tip: pb.StartingPosition | None = None
-        self.error: Error | None = None  # Since the last event.
-
-    @property
-    def done(self) -> Position | None:
-        page = self.page
-        if processed := page.processed:
-            return Position.of(page.records[processed - 1])
-        return self._done
-
-    @done.setter
-    def done(self, done: Position | None) -> None:
-        """It replaces the page."""
-        self._done = done
-        self.page = Page([])
-
-    def turn_page(self) -> bool:
-        """For the user's thread. It leaves out the records that are processed."""
-        self.done = done = self.done
-        try:
-            records = next(self.pages, None) if self.pages else None
-        except DecompressionError as error:
-            records, self.unreadable = None, error
-        if records is None:
-            self.pages = None
-            return False
-        if done and records and Position.of(records[0]) <= done:
-            del records[: bisect.bisect(records, done, key=Position.of)]
-        self.page = Page(records)
-        return True
-
-    def note_error(self, error: Error) -> None:
-        self.tip, self.error = None, error
+    def __call__(self, work: Coroutine[Any, Any, T], /) -> Awaitable[T]: ...
 
 
 class Reader:
     def __init__(
-        self, connection: Connection, stream: str, options: ReaderOptions
+        self,
+        connection: Connection,
+        opening: pb.ConsumeOpen,
+        options: Mapping[str, Any],
+        on_loop: OnLoop,
+        is_blocking: bool = False,
     ) -> None:
-        self._connection = connection
-        self._stream = stream
-        self._start = position_of(options.get("start", "trim_horizon"))
-        self._idle_timeout = seconds_of(
-            "idle_timeout", options.get("idle_timeout", math.inf)
-        )
-        self._on_expired = options.get("on_records_expired")
-        self._unpacker = Unpacker(options.get("decompress_all", False))
-        self._valid_until = math.inf  # By lease_clock.
-        self._is_stopped = False
-        self._failure: BaseException | None = None
-
-        # The loop's own.
-        self._changed = asyncio.Event()
-        self._renewed = asyncio.Event()
-        self._tasks: set[asyncio.Task[None]] = set()
-
-        # Both threads use it without a lock, which a signal handler could block.
-        self._ready = collections.deque[Shard | Callable[[], object]]()
-
-        # The user's own.
-        self._held: Shard | None = None
-        self._page = Page([])  # Of the held shard.
+        self.call = ConsumeCall(connection, opening, options.keys())
+        self.on_loop = on_loop
+        self.lag = 0.0
+        self.is_aborted = False  # An exception has ended the user's block.
+        self._options = options
+        self._is_blocking = is_blocking
+        self._decompressor = Decompressor()
         self._quick_until = -math.inf  # By lease_clock.
+        self._idle_timeout = seconds_of(options, "idle_timeout", math.inf)
         self._idle_since: float | None = None
-
-    # --- the user's thread ---
+        self._question: Report | None = None  # Whether the idle reader has caught up.
+        self._checked_at = 0.0  # When it was asked, or the last filtered record.
 
     def take_quickly(self) -> Record | None:
-        """Returns the next record of the page, or None if that needs `take`.
+        """Returns the next record of the batch, or None if that needs `take`.
 
         The checks before a `take`, such as for a fork, stay valid for a moment.
         """
-        page, shard = self._page, self._held
-        taken = page.taken
-        if taken == len(page.records) or lease_clock() >= self._quick_until:
+        call = self.call
+        if not (batch := call.held) or lease_clock() >= self._quick_until:
             return None
-        if self._is_stopped or self._failure or not shard or shard.is_revoked:
+        taken = batch.taken
+        if taken == len(batch.records) or call.is_stopped or batch.shard.is_revoked:
             return None
-        page.processed, page.taken = taken, taken + 1
-        return page.records[taken]
+        batch.processed, batch.taken = taken, taken + 1
+        return batch.records[taken]
 
-    def take(self, count: int) -> list[Record] | None:
-        """Returns records of one shard. After None, call `wait`."""
+    async def take(self, count: int) -> list[Record]:
+        """Returns records of one shard, or none at the end of the iteration."""
         if not isinstance(count, int) or count < 1:
             raise invalid(f"records_max is {count!r}; use an integer of at least 1")
+        call, self._quick_until = self.call, -math.inf
         self.finish_current()
-        while self._failure is None and not self._is_stopped:
-            if self._held is None:
-                try:
-                    item = self._ready.popleft()
-                except IndexError:
-                    return None
-                if not isinstance(item, Shard):
-                    item()
-                    continue
-                self._held = item
-            if batch := self._take_from(self._held, count):
-                self._idle_since = None
-                now = lease_clock()
-                self._quick_until = min(now + _QUICK_SECONDS, self._valid_until)
-                return batch
-            _loop.post(self._held.is_idle.set)
-            self._held, self._page = None, Page([])
-        return None
+        while not call.failure:
+            batch = call.held
+            if batch and (batch.is_processed() or batch.shard.is_revoked):
+                await self._leave(batch)
+            elif call.is_stopped:
+                return []
+            elif call.events:
+                await self._run_event()
+            elif not self._has_work():
+                if not await self.wait(self._await_work()):
+                    return []
+            elif not batch:
+                self._hold_next()
+            elif batch.begun_at is None:
+                await self._begin(batch)
+            else:
+                self._idle_since = self._question = None
+                self._quick_until = min(
+                    lease_clock() + _QUICK_SECONDS, call.valid_until
+                )
+                records = batch.records[batch.taken : batch.taken + count]
+                batch.taken += len(records)
+                return records
+        if isinstance(call.failure, ClosedError) and call.is_stopped:
+            return []
+        raise call.failure
 
-    def _take_from(self, shard: Shard, count: int) -> list[Record]:
-        while self.may_process(shard):
-            page = self._page = shard.page
-            if batch := page.records[page.taken : page.taken + count]:
-                page.taken += len(batch)
-                return batch
-            try:
-                if not shard.turn_page():
-                    break
-            except BaseException as error:
-                # Records may have left the event, so the next ones would follow a gap.
-                interrupted = ClosedError("Cancelled", "reading was interrupted")
-                self._failure = error if isinstance(error, Error) else interrupted
-                raise
-        return []
+    def _has_work(self) -> bool:
+        call = self.call
+        if call.events or (call.held and call.held.shard.is_revoked):
+            return True
+        may_process = lease_clock() < call.valid_until and not call.outbox.is_full()
+        return bool(call.held or call.batches) and may_process
 
-    def may_process(self, shard: Shard) -> bool:
-        return not shard.is_revoked and lease_clock() < self._valid_until
+    def _hold_next(self) -> None:
+        """The batch stays in its queue, so that an interrupt cannot lose it."""
+        if batches := self.call.batches:
+            # From here on, the call does not release the shard.
+            batches[0].shard.batch = self.call.held = batches[0]
+
+    async def _begin(self, batch: Batch) -> None:
+        call, message, shard = self.call, batch.message, batch.shard
+        if message.skipped_expired_records:
+            call.report_skip(shard.id)
+            message.skipped_expired_records = False
+            return  # The hook runs before the records.
+        try:
+            records = records_of(message, self._decompressor)
+        except (NeedsUnpacking, DecompressionError) as error:
+            if isinstance(error, DecompressionError):
+                first = message.blocks[0].first_sequence_number
+                cause = f"cannot decompress a block at or after {first}: {error}"
+                call.warn(shard.id, f"{cause}; reading again without blocks")
+            await self.on_loop(call.read_without_blocks())
+            return await self._leave(batch)
+        if records and records[0].position <= shard.passed:
+            del records[: bisect.bisect(records, shard.passed, key=_position_of)]
+        self.lag = message.millis_behind_latest / 1000
+        batch.records, batch.begun_at = records, time.monotonic()
+
+    async def _leave(self, batch: Batch) -> None:
+        call, message, shard = self.call, batch.message, batch.shard
+        if batch.is_processed() and message.position.startswith(END):
+            await self._prepare_release(shard)
+        shard.leave_batch(batch)
+        call.touched.add(shard)
+        if (batches := call.batches) and batches[0] is batch:
+            batches.popleft()
+        call.held = None
+        call.counters.records += batch.processed
+        if message.wants_progress or shard.is_revoked or call.outbox.has_unsent():
+            call.report_soon()
+        if batch.begun_at is None or not (batch.processed or message.filtered_count):
+            return
+        call.counters.filtered_records += message.filtered_count
+        self._checked_at = time.monotonic()
+        if "on_batch" in self._options:
+            seconds = time.monotonic() - batch.begun_at
+            counts = batch.processed, message.filtered_count
+            await self.hook(
+                "on_batch", BatchMetrics(shard.id, *counts, self.lag, seconds)
+            )
+
+    # --- the user's functions ---
+
+    async def result_of(self, result: Any) -> Any:
+        """Awaits what a function of the user's has returned, if necessary."""
+        is_awaitable = inspect.isawaitable(result)
+        if self._is_blocking and (is_awaitable or inspect.isasyncgen(result)):
+            if inspect.iscoroutine(result):
+                result.close()
+            raise FunctionKindError("an async function needs a client of trireme.aio")
+        return await result if is_awaitable else result
+
+    async def hook(self, name: str, *arguments: object) -> Any:
+        function: Callable[..., object] | None = self._options.get(name)
+        return function and await self.result_of(function(*arguments))
+
+    async def _run_event(self) -> None:
+        """If a hook that a shard waits for fails, the next `take` calls it again."""
+        call = self.call
+        name, shard_id = call.events[0]
+        shard = call.shards.get(shard_id)
+        if name.startswith("on_"):
+            call.events.popleft()
+            await self.hook(name, shard_id)
+            return
+        if shard and name == "before_release" and shard.is_revoked:
+            await self._prepare_release(shard)
+        if shard and name == "choose_position" and not shard.is_started:
+            shard.passed = await self.hook(name, shard_id) or shard.passed
+            shard.is_started = True
+        call.touched.update([shard] if shard else [])
+        call.events.popleft()
+        call.report_soon()
+
+    async def _prepare_release(self, shard: Shard) -> None:
+        if shard.is_started and not shard.is_lost and not shard.has_had_hook:
+            await self.hook("before_release", shard.id)
+        shard.has_had_hook = True
+
+    async def prepare_close(self) -> None:
+        if "before_release" not in self._options or self.is_aborted:
+            return
+        self.begin_loop()
+        for shard in [] if self.call.failure else list(self.call.shards.values()):
+            await self._prepare_release(shard)
+
+    # --- positions ---
 
     def finish_current(self) -> Shard | None:
-        page = self._page
-        if page.processed == page.taken:
+        if not (batch := self.call.held) or batch.processed == batch.taken:
             return None
-        page.processed = page.taken
-        return self._held
+        batch.processed = batch.taken
+        return batch.shard
 
     def begin_loop(self) -> None:
-        """The user begins a `for` loop, and may have left an earlier one."""
+        """An exception or a break may have left the current record unprocessed."""
+        if (batch := self.call.held) and self.call.opening.group_name:
+            batch.taken = batch.processed
 
-    def stop(self) -> None:
-        """For any thread, and for signal handlers."""
-        self._is_stopped = True
-        _loop.post(self._changed.set)
-
-    # --- the library's loop ---
-
-    async def wait(self) -> bool:
-        """Returns whether the iteration continues."""
-        self._idle_since = self._idle_since or time.monotonic()
-        idle = asyncio.create_task(
-            self._await_idleness(self._idle_since + self._idle_timeout)
-        )
-        idle.add_done_callback(lambda _: self._changed.set())
-        try:
-            while not (self._ready or self._is_stopped or self._failure):
-                if idle.done():
-                    self._idle_since = None
-                    idle.result()
-                    return False
-                self._changed.clear()
-                await self._changed.wait()
-        finally:
-            await _loop.cancel(idle)
-        if self._failure:
-            raise self._failure
-        return not self._is_stopped
-
-    async def _await_idleness(self, deadline: float) -> None:
-        await asyncio.sleep(deadline - time.monotonic())
-        await self._confirm_caught_up()
-
-    async def _confirm_caught_up(self) -> None:
-        """Returns once it is certain that nothing is left to read, or raises."""
-        raise NotImplementedError
-
-    async def _confirm_shards(self, shards: Mapping[str, Shard]) -> None:
-        """`shards` may change meanwhile."""
-        unread: list[Shard] = []
-        try:
-            async with asyncio.timeout(self._connection.timeout):
-                while True:
-                    unread = list(shards.values())
-                    if all(shard.tip for shard in unread):
-                        async with asyncio.TaskGroup() as group:
-                            probes = [group.create_task(self._probe(s)) for s in unread]
-                        is_current = unread == list(shards.values())
-                        if is_current and all(probe.result() for probe in probes):
-                            return
-                    await asyncio.sleep(_CHECK_SECONDS)
-        except TimeoutError:
-            shard = max(unread, key=lambda one: (bool(one.error), not one.tip))
-            cause = shard.error or "the node has not reported the newest record"
-            raise self._not_caught_up(shard.id, cause) from None
-        except ExceptionGroup as errors:
-            raise errors.exceptions[0] from None
-
-    async def _probe(self, shard: Shard) -> bool:
-        """The last event may be old, but a new subscription passes a read barrier."""
-        if not (tip := shard.tip):
+    def holds_current(self) -> bool:
+        if not (batch := self.call.held):
             return False
-        async with contextlib.aclosing(self._subscribe(shard, tip)) as events:
-            event = await anext(events)
-        is_open = event.continuation_sequence_number
-        if has_records(event) or event.millis_behind_latest or not is_open:
-            shard.tip = None  # The shard's next event prompts the next probe.
-        return shard.tip is not None
+        return lease_clock() < min(self.call.valid_until, batch.shard.deadline)
 
-    def _not_caught_up(self, shard_id: str, cause: object) -> Error:
-        return UnavailableError(
-            "Unavailable",
-            f"{shard_id} of {self._stream} may have unread records, but none has "
-            f"arrived within idle_timeout and the client's timeout: {cause}",
-        )
-
-    async def close(self) -> None:
-        self.stop()
-        await _loop.cancel(*self._tasks)
-
-    def _spawn(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
-        """Its error ends the reader."""
-
-        def on_end(task: asyncio.Task[None]) -> None:
-            self._tasks.discard(task)
-            if not task.cancelled() and task.exception() and not self._failure:
-                self._failure = task.exception()
-                self._changed.set()
-                for other in self._tasks:
-                    other.cancel()
-
-        task = asyncio.create_task(work)
-        task.add_done_callback(on_end)
-        self._tasks.add(task)
-        return task
-
-    def _offer(self, item: Shard | Callable[[], object]) -> None:
-        self._ready.append(item)
-        self._changed.set()
-
-    def _notify(
-        self, callback: Callable[[str], object] | None, shard_id: str, warning: str
-    ) -> None:
-        log.warning("%s of %s: %s", shard_id, self._stream, warning)
-        if callback:
-            self._offer(functools.partial(callback, shard_id))
-
-    def _report_skip(self, shard_id: str) -> None:
-        self._notify(self._on_expired, shard_id, _SKIP_WARNING)
-
-    def _revoke(self, shard: Shard) -> None:
-        shard.is_revoked = True
-        with contextlib.suppress(ValueError):
-            self._ready.remove(shard)
-            shard.is_idle.set()
-
-    def _subscribe(
-        self, shard: Shard, start: pb.StartingPosition, accepts_blocks: bool = True
-    ) -> AsyncGenerator[pb.SubscribeToShardEvent, None]:
-        connection, on_retry = self._connection, shard.note_error
-        return subscribe(
-            connection, self._stream, shard.id, start, on_retry, accepts_blocks
-        )
-
-    async def _read(self, shard: Shard) -> list[pb.ChildShard]:
-        """Returns the shard's children once the user has processed all of it."""
-        start = resume_at(shard.done) if shard.done else shard.start
-        is_latest = start.type == pb.LATEST
-        events = self._subscribe(shard, start)
+    async def checkpoint(self, record: Record | None) -> None:
+        call = self.call
+        shard = self._mark(record) if record else self.finish_current()
+        for one in [] if record else list(call.shards.values()):
+            if (last := one.last_processed()) > one.mark:
+                one.mark = last
+                call.touched.add(one)
         try:
-            while True:
-                event = await anext(events)
-                shard.tip = shard.error = shard.unreadable = None
-                await self._process_event(shard, event, is_latest and not shard.done)
-                if shard.unreadable:
-                    await events.aclose()
-                    events = self._subscribe_without_blocks(shard, event)
-                elif not event.continuation_sequence_number:
-                    return list(event.child_shards)
+            await self.wait(call.commit())
+        except WorkerReplacedError:
+            if not shard:
+                raise
+            raise _lease_lost(shard.id) from None
+        if shard and shard.is_lost and not shard.is_given_up:
+            raise _lease_lost(shard.id)
+
+    def _mark(self, record: Record) -> Shard:
+        if not (shard := self.call.shards.get(record.shard_id)):
+            raise _lease_lost(record.shard_id)
+        shard.mark = max(shard.mark, record.position)
+        if batch := shard.batch:
+            bounds = batch.processed, batch.taken
+            batch.processed = bisect.bisect(
+                batch.records, record.position, *bounds, key=_position_of
+            )
+        self.call.touched.add(shard)
+        return shard
+
+    async def positions(self) -> dict[str, str]:
+        self.finish_current()
+        return await self.on_loop(self.call.positions())
+
+    def metrics(self) -> ReaderMetrics:
+        metrics, batch = dataclasses.replace(self.call.counters), self.call.held
+        lags = [one.lag for one in list(self.call.shards.values())]
+        metrics.records += batch.processed if batch else 0
+        metrics.shards, metrics.lag = len(lags), max(lags, default=0)
+        return metrics
+
+    # --- waiting ---
+
+    async def wait(self, work: Coroutine[Any, Any, T]) -> T:
+        """This time does not count as a stall."""
+        self.call.is_waiting = True
+        try:
+            return await self.on_loop(work)
         finally:
-            await events.aclose()
+            self.call.is_waiting = False
 
-    def _subscribe_without_blocks(
-        self, shard: Shard, event: pb.SubscribeToShardEvent
-    ) -> AsyncGenerator[pb.SubscribeToShardEvent, None]:
-        """A frame that only the node can decompress must not stop readers."""
-        first = event.blocks[0].first_sequence_number
-        cause = f"cannot decompress a block at or after {first}: {shard.unreadable}"
-        self._notify(None, shard.id, f"{cause}; reading again without blocks")
-        start = pb.StartingPosition(type=pb.AT_SEQUENCE_NUMBER, sequence_number=first)
-        return self._subscribe(shard, start, accepts_blocks=False)
+    async def _await_work(self) -> bool:
+        """For the library's loop. Returns whether the iteration continues."""
+        call, timeout = self.call, self.call.connection.timeout
 
-    async def _process_event(
-        self, shard: Shard, event: pb.SubscribeToShardEvent, is_anchor: bool
-    ) -> None:
-        if is_anchor and has_records(event):
-            shard.start = at_arrival_of(event)
-        shard.has_begun = True
-        if event.skipped_expired_records:
-            self._report_skip(shard.id)
-        if has_records(event):
-            await self._deliver(shard, event)
-        if shard.unreadable or not (number := event.continuation_sequence_number):
-            return
-        # Otherwise the next reader would start later, or report the gap again.
-        if is_anchor or event.skipped_expired_records:
-            passed = Position(int(number), WHOLE_RECORD)
-            shard.done = max(passed, shard.done or passed)
-        if not event.millis_behind_latest:
-            shard.tip = after(event)
+        def is_ready() -> bool:
+            has_ended = call.has_ended and not (call.held or call.batches)
+            is_idle = self._question and call.is_answered(self._question)
+            return bool(call.is_stopped or self._has_work() or has_ended or is_idle)
 
-    async def _deliver(self, shard: Shard, event: pb.SubscribeToShardEvent) -> None:
-        shard.pages = self._unpacker.pages_of(event, shard.id, shard.hash_keys)
-        while shard.pages:
-            while not self.may_process(shard):
-                self._renewed.clear()
-                await self._renewed.wait()
-            shard.is_idle.clear()
-            self._offer(shard)
-            await shard.is_idle.wait()
+        self._idle_since = self._idle_since or time.monotonic()
+        seconds = self._idle_since + self._idle_timeout - time.monotonic()
+        while not await call.until(is_ready, seconds):
+            # It outlasts batches without records, which a filter causes all the time.
+            if not self._question:
+                self._question = call.ask(check_caught_up=True)
+                self._checked_at = time.monotonic()
+            if (seconds := self._checked_at + timeout - time.monotonic()) <= 0:
+                self._check_patience(-seconds)
+                seconds = 1
+        if call.is_stopped or self._has_work():
+            return True
+        self._idle_since = self._question = None
+        return False
+
+    def _check_patience(self, overdue: float) -> None:
+        """A worker waits until a crashed worker's leases can have reached it."""
+        call, settings = self.call, self.call.settings
+        ms = 3 * settings.lease_duration_ms + settings.hand_off_timeout_ms
+        is_failing = time.monotonic() - call.failed_at < _RECENT_SECONDS
+        if is_failing or not call.opening.group_name or overdue >= ms / 1000:
+            self._idle_since = self._question = None
+            raise UnavailableError(
+                "Unavailable",
+                f"{call.opening.stream_name} may have unread records, but none has "
+                "arrived within idle_timeout and the client's timeout: "
+                f"{call.error if is_failing else 'the node has not confirmed it'}",
+            )
+
+
+class FunctionKindError(TypeError):
+    """It is a mistake in the program, which must not turn records into dead letters."""
+
+
+def _lease_lost(shard_id: str) -> LeaseLostError:
+    message = f"this worker no longer holds the lease on {shard_id}"
+    return LeaseLostError("LeaseLostException", message)

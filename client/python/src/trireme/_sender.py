@@ -12,6 +12,7 @@ import itertools
 import math
 import time
 import uuid
+from collections.abc import Callable
 from typing import Any
 
 from trireme import _fork, _loop, _streams
@@ -28,6 +29,7 @@ from trireme._errors import (
     is_transient,
     log,
 )
+from trireme._metrics import DeliveryHook, DeliveryMetrics
 from trireme._put_batch import OUT_OF_ORDER, LastNumbers, PutBatch, fill_columns
 from trireme._put_buffer import PutBuffer
 from trireme._uplink import Uplink
@@ -38,6 +40,7 @@ _RELEASE = "/trireme.v1.Records/ReleaseProducer"
 # A request's numbers must be less than 65,536 above the oldest.
 _IN_FLIGHT_MAX = 65_536 // BATCH_RECORDS_MAX
 _LAST_NUMBERS_MAX = 2 * 65_536
+_HOOK_SECONDS = 2
 _QUIET_SECONDS = 3
 _RELEASE_SECONDS = 2
 _SHARDS_SECONDS = 60
@@ -58,6 +61,7 @@ class Sender:
         buffer_bytes: int,
         timeout: float,
         compression_level: int,
+        on_delivery: Callable[[DeliveryMetrics], object] | None,
     ) -> None:
         if buffer_bytes <= 0 or timeout <= 0:
             raise invalid("buffer_bytes and delivery_timeout must be greater than 0")
@@ -68,6 +72,7 @@ class Sender:
         self._changed = asyncio.Event()
         wake = functools.partial(_loop.post, self._changed.set)
         self.buffer = PutBuffer(stream, buffer_bytes, timeout, wake)
+        self.buffer.hook = DeliveryHook(on_delivery) if on_delivery else None
         self._stream = stream
         self._batcher = Batcher()
         self._id = str(uuid.uuid4())
@@ -116,6 +121,8 @@ class Sender:
             raise
         finally:
             await _loop.cancel(*self._tasks)
+            if self.buffer.hook:
+                await self.buffer.hook.close(_HOOK_SECONDS)
         await self._release(min(_RELEASE_SECONDS, ends_at - time.monotonic()))
 
     async def _release(self, seconds: float) -> None:
@@ -243,6 +250,7 @@ class Sender:
                 return False
             if is_transient(error):
                 self._last_error = error
+                self.buffer.counters.retries += 1
                 await self._retries.pause(error, time.monotonic() + left)
                 return False
         batch.give_up(error)

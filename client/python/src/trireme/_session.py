@@ -2,20 +2,19 @@
 
 import asyncio
 import contextlib
-from collections.abc import Coroutine, Iterator, Sequence
+from collections.abc import Callable, Coroutine, Iterator, Sequence
 from typing import Any, TypeVar
 
 from trireme import _exit, _fork, _loop
 from trireme._config import ClientOptions, resolve
 from trireme._connection import Connection
+from trireme._consume_call import ConsumeCall
 from trireme._errors import DeliveryError, Error
 from trireme._failures import Caller, Report, current_caller, error_of
-from trireme._follower import Follower
+from trireme._metrics import DeliveryMetrics
 from trireme._sender import Sender
-from trireme._worker import Worker
 
 T = TypeVar("T")
-_Reader = TypeVar("_Reader", Follower, Worker)
 
 
 def check_options(given: Any, known: type) -> None:
@@ -60,7 +59,7 @@ class Session:
         _fork.check_grpc()
         self.origin = _fork.Origin()
         self.connection = Connection(resolve(endpoints, options))
-        self._readers: set[Follower | Worker] = set()
+        self._readers: set[ConsumeCall] = set()
         self._senders: set[Sender] = set()  # Until a close has reported their failures.
         _exit.watch(self._close_at_exit)
 
@@ -80,13 +79,18 @@ class Session:
         return work
 
     def new_sender(
-        self, stream: str, buffer_bytes: int, timeout: float, level: int
+        self,
+        stream: str,
+        buffer_bytes: int,
+        timeout: float,
+        level: int,
+        hook: Callable[[DeliveryMetrics], object] | None,
     ) -> Sender:
         self.origin.check()
         try:
             if _fork.STARTS_GRPC_EARLY:
                 self.run(_fork.start_early(self.connection))
-            sender = Sender(self.connection, stream, buffer_bytes, timeout, level)
+            sender = Sender(self.connection, stream, buffer_bytes, timeout, level, hook)
         except RuntimeError as error:  # Python 3.12 starts no thread in an exit hook.
             _exit.fail_if_exiting(error)
             raise
@@ -122,7 +126,7 @@ class Session:
             _exit.forget(self._close_at_exit)
         _raise_failures(*reports)
 
-    async def open_reader(self, reader: _Reader) -> None:
+    async def open_reader(self, reader: ConsumeCall) -> None:
         self._readers.add(reader)
         try:
             await reader.open()
@@ -130,7 +134,7 @@ class Session:
             await self.close_reader(reader)
             raise
 
-    async def close_reader(self, reader: Follower | Worker) -> None:
+    async def close_reader(self, reader: ConsumeCall) -> None:
         self._readers.discard(reader)
         await reader.close()
 

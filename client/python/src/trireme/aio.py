@@ -2,8 +2,16 @@
 
 import asyncio
 import time
-from collections.abc import AsyncIterator, Coroutine, Generator, Sequence
-from typing import Any, Generic, Self, TypeVar, Unpack, cast
+from collections.abc import (
+    AsyncIterator,
+    Awaitable,
+    Callable,
+    Coroutine,
+    Generator,
+    Mapping,
+    Sequence,
+)
+from typing import Any, Self, Unpack, cast
 
 import grpc
 
@@ -12,18 +20,27 @@ from trireme._config import ClientOptions
 from trireme._encoding import GivenHeaders, encode_headers
 from trireme._errors import BufferFullError
 from trireme._failures import Caller, current_caller
-from trireme._follower import Follower, SubscriberOptions
+from trireme._handling import Handling, Outputs
+from trireme._metrics import DeliveryMetrics, ProducerMetrics, ReaderMetrics
+from trireme._outputs import Output
 from trireme._put_buffer import Delivery
+from trireme._reader import Reader
+from trireme._reader_options import (
+    ConsumerOptions,
+    RelayOptions,
+    SubscriberOptions,
+    opening_of,
+    worker_opening_of,
+)
 from trireme._records import Record
 from trireme._sender import Sender
 from trireme._session import Session, check_options, keeping
 from trireme._stub_channel import StubChannel
-from trireme._worker import ConsumerOptions, Worker
+from trireme.v1.consume_pb2 import ConsumeOpen
 from trireme.v1.streams_pb2 import StreamDescriptionSummary
 
-__all__ = ["Client", "Consumer", "Producer", "Subscriber"]
+__all__ = ["Client", "Consumer", "Producer", "Relay", "Subscriber"]
 
-_Core = TypeVar("_Core", Follower, Worker)
 _TURN_SECONDS = 0.005
 
 
@@ -63,6 +80,9 @@ class Producer:
         with self._session.flushing(self._sender, caller):
             await self._session.run_async(self._sender.flush(timeout))
 
+    def metrics(self) -> ProducerMetrics:
+        return self._sender.buffer.metrics()
+
     async def close(self, timeout: float | None = None) -> None:
         """Flushes, and gives up the records that are left after `timeout`."""
         with self._session.closing(self._sender):
@@ -76,13 +96,16 @@ class Producer:
             await self.close()
 
 
-class _Reader(Generic[_Core]):
-    """It opens when you enter it, await it or iterate over it."""
+class _Reader:
+    """It opens when you enter it, await it or read from it."""
 
-    def __init__(self, session: Session, core: _Core) -> None:
-        self._session = session
-        self._core: _Core = core
+    def __init__(
+        self, session: Session, opening: ConsumeOpen, options: Mapping[str, Any]
+    ) -> None:
         session.origin.check()
+        self._session = session
+        self._core = Reader(session.connection, opening, options, session.run_async)
+        self._handling = Handling(self._core, options)
         self._is_open = False
         self._yield_at = 0.0
 
@@ -93,39 +116,28 @@ class _Reader(Generic[_Core]):
         if time.monotonic() >= self._yield_at:  # A backlog must not starve other tasks.
             await asyncio.sleep(0)
             self._yield_at = time.monotonic() + _TURN_SECONDS
-        while (batch := self._core.take(count)) is None:
-            if not await self._session.run_async(self._core.wait()):
-                return []
-        return batch
-
-    async def __aiter__(self) -> AsyncIterator[Record]:
-        self._core.begin_loop()
-        while batch := await self._take(1):
-            yield batch[0]
-            while record := self._core.take_quickly():
-                yield record
-
-    async def __anext__(self) -> Record:
-        """It also marks the previous record as processed."""
-        if record := self._core.take_quickly():
-            return record
-        if batch := await self._take(1):
-            return batch[0]
-        raise StopAsyncIteration
-
-    async def batches(self, records_max: int = 1000) -> AsyncIterator[list[Record]]:
-        """Iterates over lists of records, each from one shard."""
-        self._core.begin_loop()
-        while batch := await self._take(records_max):
-            yield batch
+        return await self._core.take(count)
 
     def stop(self) -> None:
-        """Ends the iteration. Call it from any task, thread or signal handler."""
+        """Ends the reading. Call it from any task, thread or signal handler."""
         self._session.origin.check()
-        self._core.stop()
+        self._core.call.stop()
+
+    def metrics(self) -> ReaderMetrics:
+        self._session.origin.check()
+        return self._core.metrics()
+
+    @property
+    def lag(self) -> float:
+        """How many seconds the current batch is behind its shard's newest record."""
+        return self._core.lag
 
     async def close(self) -> None:
-        await self._session.run_async(self._session.close_reader(self._core))
+        self._session.origin.check()
+        try:
+            await self._core.prepare_close()
+        finally:
+            await self._session.run_async(self._session.close_reader(self._core.call))
 
     def __await__(self) -> Generator[Any, None, Self]:
         return self.__aenter__().__await__()
@@ -133,40 +145,85 @@ class _Reader(Generic[_Core]):
     async def __aenter__(self) -> Self:
         if not self._is_open:
             self._is_open = True
-            await self._session.run_async(self._session.open_reader(self._core))
+            await self._session.run_async(self._session.open_reader(self._core.call))
         return self
 
     async def __aexit__(self, _type: object, exception: object, *_: object) -> None:
+        self._core.is_aborted = exception is not None
         with keeping(exception):
             await self.close()
 
 
-class Consumer(_Reader[Worker]):
-    """A worker of a consumer group. Iterate over it in one task."""
+class _Iterable(_Reader):
+    async def __aiter__(self) -> AsyncIterator[Record]:
+        self._core.begin_loop()
+        take_quickly = self._core.take_quickly
+        while batch := await self._next(1):
+            yield batch[0]
+            while record := take_quickly():
+                yield record
 
+    async def __anext__(self) -> Record:
+        """It also marks the previous record as processed."""
+        if record := self._core.take_quickly():
+            return record
+        if batch := await self._next(1):
+            return batch[0]
+        raise StopAsyncIteration
+
+    async def batches(self, records_max: int = 1000) -> AsyncIterator[list[Record]]:
+        """Iterates over lists of records, each from one shard."""
+        self._core.begin_loop()
+        while batch := await self._next(records_max):
+            yield batch
+
+    async def _next(self, count: int) -> list[Record]:
+        self._handling.check_iteration()
+        return await self._take(count)
+
+
+class _Worker(_Reader):
     @property
     def worker_id(self) -> str:
-        return self._core.id
+        return self._core.call.opening.worker_id
 
     def holds_lease(self) -> bool:
         """Whether this worker still owns the shard of the current record."""
         self._session.origin.check()
         return self._core.holds_current()
 
-    async def checkpoint(self) -> None:
-        """Marks the current record as processed, and stores all checkpoints now."""
-        await self._session.run_async(
-            self._core.checkpoint(self._core.finish_current())
-        )
+
+class Consumer(_Iterable, _Worker):
+    """A worker of a consumer group. Iterate over it, or run it, in one task."""
+
+    async def run(self, handler: Callable[[Record], object]) -> None:
+        """Calls `handler` for each record, with retries and dead letters."""
+        await self._handling.run(self._take, handler, has_outputs=False)
+
+    async def checkpoint(self, record: Record | None = None) -> None:
+        """Marks the current record, or `record`, as processed, and checkpoints now."""
+        await self._core.checkpoint(record)
 
 
-class Subscriber(_Reader[Follower]):
+class Relay(_Worker):
+    """A worker that turns one stream into another. Run it in one task."""
+
+    async def run(
+        self,
+        function: Callable[
+            [Record], Outputs | Awaitable[Outputs] | AsyncIterator[Output | bytes | str]
+        ],
+    ) -> None:
+        """Writes what `function` returns or yields for each record, exactly once."""
+        await self._handling.run(self._take, function, has_outputs=True)
+
+
+class Subscriber(_Iterable):
     """Reads a whole stream without a group. Iterate over it in one task."""
 
     async def positions(self) -> dict[str, str]:
         """Where to resume after the records that it has returned so far."""
-        self._core.finish_current()
-        return await self._session.run_async(self._core.positions())
+        return await self._core.positions()
 
 
 class Client:
@@ -196,9 +253,10 @@ class Client:
         buffer_bytes: int = 32 << 20,
         delivery_timeout: float = 120,
         compression_level: int = 1,
+        on_delivery: Callable[[DeliveryMetrics], object] | None = None,
     ) -> Producer:
         sender = self._session.new_sender(
-            stream, buffer_bytes, delivery_timeout, compression_level
+            stream, buffer_bytes, delivery_timeout, compression_level, on_delivery
         )
         return Producer(self._session, sender)
 
@@ -207,13 +265,22 @@ class Client:
     ) -> Consumer:
         """A worker of the group, which it creates if necessary."""
         check_options(options, ConsumerOptions)
-        return Consumer(self._session, Worker(self._connection, stream, group, options))
+        opening = worker_opening_of(stream, group, options)
+        return Consumer(self._session, opening, options)
+
+    def relay(
+        self, stream: str, group: str, target: str, **options: Unpack[RelayOptions]
+    ) -> Relay:
+        """A worker of the group that writes its outputs to `target` exactly once."""
+        check_options(options, RelayOptions)
+        opening = worker_opening_of(stream, group, options, target)
+        return Relay(self._session, opening, options)
 
     def subscriber(
         self, stream: str, **options: Unpack[SubscriberOptions]
     ) -> Subscriber:
         check_options(options, SubscriberOptions)
-        return Subscriber(self._session, Follower(self._connection, stream, options))
+        return Subscriber(self._session, opening_of(stream, options), options)
 
     async def create_stream(
         self,
