@@ -165,6 +165,7 @@ func (b *batch) fail(record pendingRecord, failure *Error) {
 	}
 	call := b.wave.puts[record.place]
 	b.wave.fail(call.by, failure)
+	b.wave.failedBytes += len(b.wave.record(record.place)) - recordPrefixBytes
 	if call.done != nil {
 		call.done(PutResult{}, failure)
 	}

@@ -10,16 +10,14 @@ package trireme
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
-
-	"google.golang.org/grpc"
 
 	pb "trireme.dev/trireme/triremev1"
 )
@@ -82,21 +80,34 @@ func backlog(b *testing.B, messages []Message) *Client {
 	for some := range slices.Chunk(messages, (256<<10)/len(messages[0].Data)) {
 		blocks = append(blocks, blockOf(0, some...))
 	}
-	send := func(_ *pb.SubscribeToShardRequest, call grpc.ServerStream) (err error) {
-		for i, place := 0, 0; err == nil; {
-			event := new(pb.SubscribeToShardEvent)
-			for range 3 {
-				block := blocks[i%len(blocks)]
-				event.Blocks = append(event.Blocks, &pb.RecordBlock{FirstSequenceNumber: numberOf(place),
-					RecordCount: block.RecordCount, Compression: block.Compression, EncodedRecords: block.EncodedRecords})
-				i, place = i+1, place+int(block.RecordCount)
+	send := func(_ *pb.ConsumeOpen, call pb.Consumers_ConsumeServer) error {
+		places, unprocessed := map[string]int{}, map[string][]string{}
+		for {
+			request, err := call.Recv()
+			if err != nil || request.GetProgress().Leave {
+				confirm(call, request.GetProgress().GetNumber())
+				return err
 			}
-			event.ContinuationSequenceNumber = numberOf(place - 1)
-			err = call.SendMsg(event)
+			for _, shard := range request.GetProgress().Shards {
+				id := shard.ShardId
+				unprocessed[id] = slices.DeleteFunc(unprocessed[id], func(end string) bool { return end <= shard.Position })
+			}
+			for shard := range benchShards {
+				for id := strconv.Itoa(shard); len(unprocessed[id]) < 3; {
+					batch := &pb.ConsumeBatch{ShardId: id, WantsProgress: true}
+					for range 3 {
+						block := blocks[rand.N(len(blocks))]
+						batch.Blocks = append(batch.Blocks, &pb.RecordBlock{FirstSequenceNumber: numberOf(places[id]),
+							RecordCount: block.RecordCount, Compression: block.Compression, EncodedRecords: block.EncodedRecords})
+						places[id] += int(block.RecordCount)
+					}
+					unprocessed[id] = append(unprocessed[id], positionOf(places[id]-1))
+					sendBatch(call, batch)
+				}
+			}
 		}
-		return err
 	}
-	return (&fakeNode{shards: benchShards, subscribe: send}).connect(b)
+	return (&fakeNode{shards: benchShards, consume: send}).connect(b)
 }
 
 func BenchmarkReadRecords(b *testing.B) {
@@ -112,18 +123,24 @@ func BenchmarkReadRecords(b *testing.B) {
 			subscriber.Close()
 		}
 	})
-	for name, length := range map[string]int{"Consume": 1, "ConsumeBatches": readBatchLength} {
+	for _, name := range []string{"Consume", "ConsumeBatches"} {
 		forEachSize(b, name, func(b *testing.B, messages []Message) func() {
 			client := backlog(b, messages)
 			ctx, stop := context.WithCancel(b.Context())
-			var count atomic.Int64
-			handle := func(_ context.Context, records []Record) error {
-				if count.Add(int64(len(records))) >= int64(b.N) {
+			metrics := new(Metrics)
+			metrics.OnEvent = func(Event) {
+				if metrics.Snapshot().Records >= int64(b.N) {
 					stop()
 				}
-				return nil
 			}
-			return func() { check(b, client.consume(ctx, "s", "g", length, handle, nil)) }
+			options := &ConsumerOptions{ReaderOptions: ReaderOptions{Metrics: metrics}}
+			return func() {
+				if name == "Consume" {
+					check(b, client.Consume(ctx, "s", "g", func(context.Context, Record) error { return nil }, options))
+				} else {
+					check(b, client.ConsumeBatches(ctx, "s", "g", func(context.Context, []Record) error { return nil }, options))
+				}
+			}
 		})
 	}
 }

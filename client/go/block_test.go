@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/klauspost/compress/zstd"
-	"google.golang.org/grpc"
 
 	pb "trireme.dev/trireme/triremev1"
 )
@@ -29,19 +28,19 @@ func numbered(count int) (messages []Message) {
 	return messages
 }
 
-func delivered(done position, event *pb.SubscribeToShardEvent) (records []Record, err error) {
-	reader := &shardReader{unpacker: unpacker{shardID: "0", warn: func(string, ...any) {}}, done: done}
-	reader.deliver = func(list *recordList) error {
-		records = append(records, list.records...)
+func delivered(after string, batch *pb.ConsumeBatch) (records []Record, err error) {
+	err = (&unpacker{shardID: "0"}).unpackBatch(batch, after, func(some []Record) error {
+		records = append(records, some...)
 		return nil
-	}
-	err = reader.handle(event)
+	})
 	return records, err
 }
 
-func eventOf(blocks ...*pb.RecordBlock) *pb.SubscribeToShardEvent {
-	return &pb.SubscribeToShardEvent{Blocks: blocks, ContinuationSequenceNumber: numberOf(1 << 30)}
+func batchOf(blocks ...*pb.RecordBlock) *pb.ConsumeBatch {
+	return &pb.ConsumeBatch{ShardId: "0", Blocks: blocks}
 }
+
+func positionOf(place int) string { return numberOf(place) + "/0000000" }
 
 func TestARecordHasTheDocumentedBytes(t *testing.T) {
 	got := appendRecord(nil, &Message{Key: "ky", Data: []byte("data"), Headers: []Header{{"n", []byte("val")}}})
@@ -64,9 +63,9 @@ func TestSequenceNumbersAreTwoToTheEightyApart(t *testing.T) {
 }
 
 func TestEmptyDataIsNilInBothForms(t *testing.T) {
-	event := eventOf(blockOf(1, Message{Key: "k"}, Message{Key: "k", Headers: traced}))
-	event.Records = []*pb.Record{{SequenceNumber: numberOf(0)}}
-	records, err := delivered(position{}, event)
+	batch := batchOf(blockOf(1, Message{Key: "k"}, Message{Key: "k", Headers: traced}))
+	batch.Records = []*pb.Record{{SequenceNumber: numberOf(0)}}
+	records, err := delivered("", batch)
 	check(t, err)
 	if len(records) != 3 || slices.ContainsFunc(records, func(r Record) bool { return r.Data != nil }) {
 		t.Errorf("got %#v", records)
@@ -76,11 +75,11 @@ func TestEmptyDataIsNilInBothForms(t *testing.T) {
 func TestBlocksGiveTheRecordsAfterThePosition(t *testing.T) {
 	messages := numbered(2503)
 	messages[7].Headers, messages[2501].Headers, messages[2502].Key = traced, traced[:1], ""
-	event := eventOf(blockOf(0, messages[:2500]...), blockOf(2500, messages[2500:]...))
-	if event.Blocks[0].Compression == event.Blocks[1].Compression {
+	batch := batchOf(blockOf(0, messages[:2500]...), blockOf(2500, messages[2500:]...))
+	if batch.Blocks[0].Compression == batch.Blocks[1].Compression {
 		t.Fatal("only the first block should be compressed")
 	}
-	records, err := delivered(position{numberOf(4), 0}, event)
+	records, err := delivered(positionOf(4), batch)
 	check(t, err)
 	for _, record := range records { // That must not change the next record or header.
 		_, _ = append(record.Data, "overwritten by an append"...), append(record.Headers, Header{})
@@ -101,11 +100,11 @@ func TestTheMembersOfAnAggregateInheritItsHeaders(t *testing.T) {
 	data := sealed(bodyOf("b", "c"))
 	single := &pb.Record{SequenceNumber: numberOf(0), Data: data,
 		Headers: []*pb.RecordHeader{{Name: traced[0].Name, Value: traced[0].Value}}}
-	for _, event := range []*pb.SubscribeToShardEvent{
+	for _, batch := range []*pb.ConsumeBatch{
 		{Records: []*pb.Record{single, {SequenceNumber: numberOf(1)}}},
-		eventOf(blockOf(0, Message{Data: data, Headers: traced[:1]}, Message{})),
+		batchOf(blockOf(0, Message{Data: data, Headers: traced[:1]}, Message{})),
 	} {
-		records, err := delivered(position{numberOf(0), 0}, event)
+		records, err := delivered(positionOf(0), batch)
 		if err != nil || len(records) != 2 || records[0].Key != "c" || !reflect.DeepEqual(records[0].Headers, traced[:1]) ||
 			records[1].Headers != nil || records[1].SubSequenceNumber != 0 {
 			t.Error(records, err)
@@ -136,7 +135,7 @@ func TestNoRecordOfABadBlockIsDelivered(t *testing.T) {
 	} {
 		bad := blockOf(1, numbered(3)...)
 		spoil(bad)
-		records, err := delivered(position{}, eventOf(blockOf(0, Message{}), bad))
+		records, err := delivered("", batchOf(blockOf(0, Message{}), bad))
 		if len(records) != 1 || !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("got %d records and %v, want 1 and %s", len(records), err, want)
 		}
@@ -148,29 +147,35 @@ func TestABlockThatCannotBeDecompressedIsReadAgainAsRecords(t *testing.T) {
 	node := &fakeNode{shards: 1, log: slog.New(slog.NewTextHandler(&log, nil))}
 	bad := blockOf(1, Message{Data: []byte("1")})
 	bad.Compression = pb.Compression_COMPRESSION_ZSTD
-	node.subscribe = func(request *pb.SubscribeToShardRequest, call grpc.ServerStream) error {
-		start := request.StartingPosition
-		switch fmt.Sprint(request.AcceptsBlocks, " ", start.Type, " ", start.SequenceNumber) {
-		case "true LATEST ":
-			return call.SendMsg(eventOf(blockOf(0, Message{Data: []byte("0")}), bad))
-		case "false AT_SEQUENCE_NUMBER " + numberOf(1):
-			records := []*pb.Record{{SequenceNumber: numberOf(1), Data: []byte("1")}}
-			_ = call.SendMsg(&pb.SubscribeToShardEvent{Records: records, ContinuationSequenceNumber: numberOf(1)})
-			return errors.New("the call breaks")
-		case "true AFTER_SEQUENCE_NUMBER " + numberOf(1):
-			return call.SendMsg(eventOf(blockOf(2, Message{Data: []byte("2")})))
+	node.consume = func(open *pb.ConsumeOpen, call pb.Consumers_ConsumeServer) error {
+		switch {
+		case len(open.Shards) == 0:
+			sendBatch(call, batchOf(blockOf(0, Message{Data: []byte("0")}), bad))
+			sendBatch(call, batchOf(blockOf(2, Message{Data: []byte("after a gap")})))
+		case !open.AcceptsBlocks && open.Shards[0].Position == positionOf(0):
+			records := []*pb.UnpackedRecord{{SequenceNumber: numberOf(1), Data: []byte("1")}}
+			sendBatch(call, &pb.ConsumeBatch{ShardId: "0", UserRecords: records, WantsProgress: true})
+			for {
+				request, err := call.Recv()
+				if err != nil || strings.Contains(request.String(), positionOf(1)) {
+					return errors.New("the call breaks")
+				}
+			}
+		case open.AcceptsBlocks && open.Shards[0].Position == positionOf(1):
+			sendBatch(call, batchOf(blockOf(1, Message{}, Message{Data: []byte("2")})))
+		default:
+			return rejection("InvalidArgumentException", open.String())
 		}
-		return rejection("InvalidArgumentException", request.String())
+		<-call.Context().Done()
+		return nil
 	}
-	var options SubscriberOptions
-	options.Start = Latest()
-	subscriber, err := node.connect(t).Subscribe(t.Context(), "s", &options)
+	subscriber, err := node.connect(t).Subscribe(t.Context(), "s", nil)
 	check(t, err)
 	defer subscriber.Close()
 	for place := range 3 {
 		record, err := subscriber.Next(t.Context())
 		saved := subscriber.Positions()["0"]
-		if err != nil || string(record.Data) != fmt.Sprint(place) || saved != numberOf(place)+"/0" {
+		if err != nil || string(record.Data) != fmt.Sprint(place) || saved != positionOf(place) {
 			t.Fatal(record, saved, err)
 		}
 	}

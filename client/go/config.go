@@ -33,6 +33,9 @@ type Config struct {
 	Timeout time.Duration
 	// Logger gets warnings, such as of lost leases. The default is [slog.Default].
 	Logger *slog.Logger
+	// IgnoreEnvironment takes nothing from environment variables, and uses a saved
+	// context only if Context names it.
+	IgnoreEnvironment bool
 }
 
 // AccessKey identifies a user. Only temporary credentials have a SessionToken.
@@ -90,8 +93,15 @@ func loadContext(name string) (savedContext, error) {
 	return saved, nil
 }
 
+func (c *Config) getenv(name string) string {
+	if c.IgnoreEnvironment {
+		return ""
+	}
+	return os.Getenv(name)
+}
+
 func (c *Config) findKey(saved savedContext) error {
-	id, secret := os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SECRET_ACCESS_KEY")
+	id, secret := c.getenv("AWS_ACCESS_KEY_ID"), c.getenv("AWS_SECRET_ACCESS_KEY")
 	switch {
 	case c.AccessKey != nil:
 	case saved.KeyID != "" && (c.Context != "" || id+secret == ""):
@@ -103,7 +113,7 @@ func (c *Config) findKey(saved savedContext) error {
 	default:
 		c.AccessKey = &AccessKey{ID: id, Secret: secret}
 		// A token from AWS itself means nothing to Trireme.
-		if token := os.Getenv("AWS_SESSION_TOKEN"); strings.HasPrefix(token, "trireme-session.") {
+		if token := c.getenv("AWS_SESSION_TOKEN"); strings.HasPrefix(token, "trireme-session.") {
 			c.AccessKey.SessionToken = token
 		}
 	}
@@ -162,12 +172,12 @@ func (c *Config) loadTLS() (*tls.Config, error) {
 func (c *Config) resolve() (*tls.Config, error) {
 	c.Timeout = cmp.Or(c.Timeout, 30*time.Second)
 	c.Logger = cmp.Or(c.Logger, slog.Default())
-	c.Context = cmp.Or(c.Context, os.Getenv("TRIREME_CONTEXT"))
-	given := cmp.Or(strings.Join(c.Endpoints, ","), os.Getenv("TRIREME_ENDPOINT"))
+	c.Context = cmp.Or(c.Context, c.getenv("TRIREME_CONTEXT"))
+	given := cmp.Or(strings.Join(c.Endpoints, ","), c.getenv("TRIREME_ENDPOINT"))
 	var saved savedContext
 	var err error
 	// Another cluster than the selected one must not see its token.
-	if c.Context != "" || given == "" {
+	if c.Context != "" || given == "" && !c.IgnoreEnvironment {
 		if saved, err = loadContext(c.Context); err != nil {
 			return nil, err
 		}
@@ -185,7 +195,7 @@ func (c *Config) resolve() (*tls.Config, error) {
 		c.TLSCA = cmp.Or(c.TLSCA, saved.TLS.CA)
 		c.TLSCert, c.TLSKey = cmp.Or(c.TLSCert, saved.TLS.Certificate), cmp.Or(c.TLSKey, saved.TLS.Key)
 	}
-	c.TLSCA = cmp.Or(c.TLSCA, os.Getenv("TRIREME_TLS_CA"))
+	c.TLSCA = cmp.Or(c.TLSCA, c.getenv("TRIREME_TLS_CA"))
 	if !isSecure && c.TLSCA+c.TLSCert+c.TLSKey == "" {
 		return nil, nil
 	}

@@ -1,8 +1,11 @@
 package trireme
 
 import (
+	"bytes"
 	"encoding/binary"
 	"unicode/utf8"
+
+	pb "trireme.dev/trireme/triremev1"
 )
 
 // The format is in docs/guides/grpc.md#encoded-records.
@@ -21,6 +24,13 @@ const (
 type Header struct {
 	Name  string // 1 to 256 bytes of UTF-8.
 	Value []byte
+}
+
+func headerMessages(headers []Header) (messages []*pb.RecordHeader) {
+	for _, header := range headers {
+		messages = append(messages, &pb.RecordHeader{Name: header.Name, Value: bytes.Clone(header.Value)})
+	}
+	return messages
 }
 
 func encodedBytes(headers []Header) (bytes int) {

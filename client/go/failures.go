@@ -9,25 +9,13 @@ import (
 // For this long, a failure may be that of a put which another goroutine has delegated.
 const delegationTime = 10 * time.Minute
 
-// handlerKey is the key of a context value that identifies the handler of a lease.
-type handlerKey struct{}
-
-type handlerID struct{ _ byte } // With a size, so that each has its own address.
-
-func withHandlerID(ctx context.Context) context.Context {
-	return context.WithValue(ctx, handlerKey{}, new(handlerID))
-}
-
 // caller is who puts or flushes.
 type caller struct {
 	goroutine uint64
-	handler   *handlerID // Nil unless the context comes from Consume.
+	handler   *Lease // Nil unless the context comes from Consume.
 }
 
-func callerOf(ctx context.Context) caller {
-	handler, _ := ctx.Value(handlerKey{}).(*handlerID)
-	return caller{thisGoroutine(), handler}
-}
+func callerOf(ctx context.Context) caller { return caller{thisGoroutine(), LeaseOf(ctx)} }
 
 // accountID has either a goroutine or a handler.
 type accountID struct {

@@ -65,7 +65,7 @@ func TestAGoroutineIsToldOnceThoughAnotherWasToldBefore(t *testing.T) {
 
 func TestAHandlerIsToldOfItsGoroutinesFailuresAndSoIsEachOfThem(t *testing.T) {
 	p, put := failing(t)
-	handler, otherHandler := withHandlerID(t.Context()), withHandlerID(t.Context())
+	handler, otherHandler := context.WithValue(t.Context(), leaseKey{}, new(Lease)), context.WithValue(t.Context(), leaseKey{}, new(Lease))
 	first, second, other := goroutine(t), goroutine(t), goroutine(t)
 	first(func() { put(handler) })
 	second(func() { put(handler) })

@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"math/big"
 	"net"
-	"os"
 	"strconv"
 	"testing"
 
@@ -19,25 +18,17 @@ import (
 	pb "trireme.dev/trireme/triremev1"
 )
 
-// TestMain keeps the user's own connection settings from the tests' clients.
-func TestMain(m *testing.M) {
-	for _, name := range []string{"TRIREME_ENDPOINT", "TRIREME_CONTEXT", "TRIREME_TLS_CA", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"} {
-		os.Unsetenv(name)
-	}
-	m.Run()
-}
-
 // fakeNode has one stream, whose shards are named by their numbers.
 type fakeNode struct {
 	pb.UnimplementedRecordsServer
 	pb.UnimplementedStreamsServer
-	pb.UnimplementedConsumerGroupsServer
+	pb.UnimplementedConsumersServer
 
-	shards    int
-	isOld     func() bool // Whether it runs release 0.4. Nil: never.
-	put       func(*pb.PutRecordsRequest) error
-	subscribe func(*pb.SubscribeToShardRequest, grpc.ServerStream) error
-	log       *slog.Logger
+	shards  int
+	isOld   func() bool // Whether it runs release 0.4. Nil: never.
+	put     func(*pb.PutRecordsRequest) error
+	consume func(*pb.ConsumeOpen, pb.Consumers_ConsumeServer) error
+	log     *slog.Logger
 }
 
 func (n *fakeNode) connect(t testing.TB) *Client {
@@ -46,7 +37,7 @@ func (n *fakeNode) connect(t testing.TB) *Client {
 	server := grpc.NewServer()
 	pb.RegisterRecordsServer(server, n)
 	pb.RegisterStreamsServer(server, n)
-	pb.RegisterConsumerGroupsServer(server, n)
+	pb.RegisterConsumersServer(server, n)
 	go server.Serve(listener)
 	t.Cleanup(server.Stop)
 	client, err := NewClient(Config{Endpoints: []string{listener.Addr().String()}, Logger: n.log})
@@ -118,38 +109,30 @@ func (n *fakeNode) PutRecordsStream(call pb.Records_PutRecordsStreamServer) erro
 	}
 }
 
-func (n *fakeNode) SubscribeToShard(request *pb.SubscribeToShardRequest, call pb.Records_SubscribeToShardServer) error {
-	if err := n.subscribe(request, call); err != nil {
+// Consume assigns the shards that the client does not hold, with leases that never lapse.
+func (n *fakeNode) Consume(call pb.Consumers_ConsumeServer) error {
+	request, err := call.Recv()
+	if err != nil {
 		return err
 	}
-	<-call.Context().Done()
-	return nil
-}
-
-func (n *fakeNode) JoinConsumerGroup(_ context.Context, request *pb.JoinConsumerGroupRequest,
-) (*pb.JoinConsumerGroupResponse, error) {
-	return &pb.JoinConsumerGroupResponse{Worker: &pb.WorkerHandle{}, Settings: request.Settings}, nil
-}
-
-func (n *fakeNode) Heartbeat(context.Context, *pb.HeartbeatRequest) (*pb.HeartbeatResponse, error) {
-	response := new(pb.HeartbeatResponse)
-	for shard := range n.shards {
-		response.Leases = append(response.Leases, &pb.WorkerLease{ShardId: strconv.Itoa(shard), Details: &pb.LeaseDetails{}})
+	open := request.GetOpen()
+	opened := &pb.ConsumeOpened{ProgressIntervalMs: 1000, Settings: &pb.ConsumerGroupSettings{LeaseDurationMs: 60_000}}
+	_ = call.Send(&pb.ConsumeResponse{Response: &pb.ConsumeResponse_Opened{Opened: opened}}) // Recv fails too.
+	for shard := len(open.Shards); shard < n.shards; shard++ {
+		assigned := &pb.ShardAssigned{ShardId: strconv.Itoa(shard), LeaseCounter: 1}
+		_ = call.Send(&pb.ConsumeResponse{Response: &pb.ConsumeResponse_Assigned{Assigned: assigned}})
 	}
-	return response, nil
+	confirm(call, 0)
+	return n.consume(open, call)
 }
 
-func (n *fakeNode) Checkpoint(_ context.Context, request *pb.CheckpointRequest) (*pb.CheckpointResponse, error) {
-	response := new(pb.CheckpointResponse)
-	for range request.Checkpoints {
-		response.Results = append(response.Results, &pb.LeaseResult{})
-	}
-	return response, nil
+func confirm(call pb.Consumers_ConsumeServer, committed uint64) {
+	confirmed := &pb.ConsumeConfirmed{Committed: committed, ValidUntilMs: new(int64(1 << 53))}
+	_ = call.Send(&pb.ConsumeResponse{Response: &pb.ConsumeResponse_Confirmed{Confirmed: confirmed}})
 }
 
-func (n *fakeNode) LeaveConsumerGroup(context.Context, *pb.LeaveConsumerGroupRequest,
-) (*pb.LeaveConsumerGroupResponse, error) {
-	return &pb.LeaveConsumerGroupResponse{}, nil
+func sendBatch(call pb.Consumers_ConsumeServer, batch *pb.ConsumeBatch) {
+	_ = call.Send(&pb.ConsumeResponse{Response: &pb.ConsumeResponse_Batch{Batch: batch}})
 }
 
 // blockOf compresses the records if a producer would.

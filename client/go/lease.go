@@ -4,175 +4,333 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
+	"regexp"
+	"strings"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	pb "trireme.dev/trireme/triremev1"
 )
 
-var errHandOff = errors.New("the lease is being handed off")
+// errInterrupted ends the processing of a shard without failing the worker.
+var errInterrupted = errors.New("the shard is no longer being read")
 
-// lease processes one shard on a goroutine of its own.
-type lease struct {
-	*shardReader
-	worker   *worker
-	identity *pb.WorkerHandle
-	counter  uint64
-	// owned ends when the lease is lost, and reading also when no more records
-	// must be processed.
+var recordPosition = regexp.MustCompile(`^\d{56}/\d{7}$`)
+
+func isEnd(position string) bool { return strings.HasPrefix(position, "end") }
+
+// Lease is a worker's ownership of one shard. Any goroutine can use it, also after the
+// handler has returned.
+type Lease struct {
+	unpacker
+	reader  *reader
+	counter uint64
+	// owned ends when the lease does, and reading when no more records must be handled.
 	owned, reading context.Context
-	lose, revoke   context.CancelCauseFunc
+	disown         context.CancelCauseFunc
+	stopReading    context.CancelFunc
+	wake           chan struct{}
+	endWait        func() // The worker no longer waits for the lease's goroutine.
+	lagMs          atomic.Int64
+	// How many of inFlight are processed. It spares each record the mutex.
+	done  atomic.Int32
+	fence fence
 
-	// Guarded by worker.mu.
-	checkpointed position
-	isFinished   bool // The whole shard is processed.
+	// Guarded by reader.mu.
+	batches                    []*pb.ConsumeBatch
+	inFlight                   []Record
+	settled                    int // So many of inFlight are in position.
+	position, lastRecord, mark string
+	outputs                    []*pb.Output
+	activeAt                   int64  // When it became busy, or last made progress.
+	lossReason                 string // Empty unless it was taken away.
 
-	// These change for each record, so the shards do not share their lock.
-	mu         sync.Mutex
-	processed  position
-	isHandling bool
+	isBusy, isChoosing, isRevoked, isReleased, isStored bool
+	hasChanged, hasAdvanced                             bool // Since the last report.
+	awaitsCall                                          bool // The rest of this call's batches would leave a gap.
 }
 
-func newLease(w *worker, granted *pb.WorkerLease) *lease {
-	reader := w.client.newShardReader(w.joinRequest.StreamName, granted.ShardId,
-		granted.Details.HashKeyRange, &w.options.ReaderOptions)
-	reader.start = TrimHorizon()
-	switch stored := granted.Details.Checkpoint; stored.GetKind() {
-	case pb.ShardPosition_SEQUENCE_NUMBER:
-		reader.done = position{stored.SequenceNumber, stored.SubSequenceNumber}
-	case pb.ShardPosition_AT_TIMESTAMP:
-		reader.start = AtTime(stored.Timestamp.AsTime())
-	case pb.ShardPosition_LATEST:
-		reader.start = Latest()
-	}
-	l := &lease{
-		shardReader:  reader,
-		worker:       w,
-		identity:     w.identity,
-		counter:      granted.LeaseCounter,
-		processed:    reader.done,
-		checkpointed: reader.done,
-	}
-	reader.deliver, reader.pass = l.process, l.advance
-	l.owned, l.lose = context.WithCancelCause(withHandlerID(w.alive))
-	l.reading, l.revoke = context.WithCancelCause(l.owned)
+type leaseKey struct{}
+
+// LeaseOf returns the lease of a context that a worker has given to its handler or to a
+// callback, or nil for another context.
+func LeaseOf(ctx context.Context) *Lease {
+	l, _ := ctx.Value(leaseKey{}).(*Lease)
 	return l
 }
 
-func (l *lease) reference() *pb.LeaseRef {
-	return &pb.LeaseRef{ShardId: l.shardID, LeaseCounter: l.counter}
-}
+// Lag returns how far the current batch is behind the shard's newest record.
+func (l *Lease) Lag() time.Duration { return time.Duration(l.lagMs.Load()) * time.Millisecond }
 
-func (l *lease) run() {
-	w := l.worker
-	defer context.AfterFunc(w.working, func() { l.revoke(context.Canceled) })()
-	retries := w.client.newRetries("the subscription to " + l.shardID + " of " + l.stream)
-	_, err := l.read(l.reading)
-	// The heartbeats tell whether the shard or the stream is gone.
-	for errors.Is(err, ErrNotFound) && w.working.Err() == nil && retries.pause(l.reading, err.(*Error)) {
-		_, err = l.read(l.reading)
-	}
-	switch {
-	case l.owned.Err() != nil:
-		l.reportLoss()
-	case err == nil:
-		w.mu.Lock()
-		l.isFinished = true
-		w.mu.Unlock()
-		w.tryCheckpoint([]*lease{l})
-	case w.working.Err() != nil:
-	case context.Cause(l.reading) == errHandOff:
-		l.handOff()
-	default:
-		w.fail(err)
-	}
-}
-
-func (l *lease) reportLoss() {
-	l.warn("this worker has lost the lease")
-	if onLost := l.worker.options.OnLeaseLost; onLost != nil {
-		onLost(l.shardID)
-	}
-}
-
-func (l *lease) process(list *recordList) error {
-	if l.worker.batchLength == 1 { // The handler gets copies.
-		defer list.recycle()
-	}
-	for batch := range slices.Chunk(list.records, l.worker.batchLength) {
-		if err := l.beginHandling(); err != nil {
-			return err
+// Mark declares the record and all earlier ones of its shard processed, so the next
+// checkpoint includes them. It returns [ErrLeaseLost] once the lease has ended.
+func (l *Lease) Mark(record Record) error {
+	l.reader.mu.Lock()
+	defer l.reader.mu.Unlock()
+	switch position := record.Position(); {
+	case l.reader.target != "":
+		return invalid("a relay stores its checkpoints only together with its outputs")
+	case record.ShardID != l.shardID:
+		return invalid("the record is of shard '%s', but the lease is on %s", record.ShardID, l.shardID)
+	case l.isReleased:
+		return l.lostError()
+	case position > l.mark:
+		l.mark, l.hasChanged, l.hasAdvanced = position, true, true
+		if l.advance(position); isEnd(l.position) {
+			signal(l.reader.wake)
 		}
-		last := batch[len(batch)-1].position() // The handler may change its records.
-		if err := l.worker.handle(l.owned, batch); err != nil {
-			err = fmt.Errorf("processing %s of %s: %w", l.shardID, l.stream, err)
-			if l.owned.Err() == nil {
-				l.worker.fail(err)
+	}
+	return nil
+}
+
+// Checkpoint is like [Lease.Mark], but also waits until the checkpoint is stored.
+func (l *Lease) Checkpoint(ctx context.Context, record Record) error {
+	if err := l.Mark(record); err != nil {
+		return err
+	}
+	r := l.reader
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	number := r.number + 1
+	r.wantsCommit = true
+	signal(r.wake)
+	if !r.await(ctx, func() bool { return l.owned.Err() != nil || r.committed >= max(number, r.restatedAt) }) {
+		return ctx.Err()
+	}
+	if l.owned.Err() != nil && !l.isStored {
+		return l.lostError()
+	}
+	return nil
+}
+
+func (l *Lease) lostError() *Error {
+	return newError("LeaseLostException", "this worker no longer holds the lease on "+l.shardID)
+}
+
+// startLease, and the methods down to lose, need the reader's mutex.
+func (r *reader) startLease(assigned *pb.ShardAssigned) {
+	id := assigned.ShardId
+	warn := func(message string, values ...any) { r.log.With("shard", id).Warn("trireme: "+message, values...) }
+	l := &Lease{
+		unpacker: unpacker{id, assigned.HashKeyRange, r.options.DecompressAll, warn},
+		reader:   r, counter: assigned.LeaseCounter, position: assigned.Position, isChoosing: r.open.ChoosesPositions,
+		wake: make(chan struct{}, 1), endWait: sync.OnceFunc(r.running.Done),
+	}
+	l.owned, l.disown = context.WithCancelCause(context.WithValue(context.WithoutCancel(r.alive), leaseKey{}, l))
+	l.reading, l.stopReading = context.WithCancel(r.working)
+	r.leases[id] = l
+	r.running.Add(1)
+	go l.run()
+}
+
+func (l *Lease) advance(to string) {
+	if to > l.position && !l.isReleased {
+		l.position, l.hasChanged, l.hasAdvanced, l.activeAt = to, true, true, l.reader.clock.nowMs()
+	}
+}
+
+// settle brings the position up to date.
+func (l *Lease) settle() {
+	if done := int(l.done.Load()); done > l.settled && !l.isReleased {
+		l.settled, l.lastRecord = done, l.inFlight[done-1].Position()
+		l.advance(l.lastRecord)
+	}
+}
+
+func (l *Lease) progress() *pb.ShardProgress {
+	l.settle()
+	progress := &pb.ShardProgress{ShardId: l.shardID, LeaseCounter: l.counter, Position: l.position, Release: l.isReleased}
+	if l.reader.options.ManualCheckpoints {
+		// The user cannot mark filtered records, dead letters or the shard's end.
+		if progress.Checkpoint = l.mark; l.mark >= l.lastRecord {
+			progress.Checkpoint = l.position
+		}
+	}
+	return progress
+}
+
+func (l *Lease) revoke(timeout time.Duration) {
+	if l.isRevoked { // A later call repeats it, but no longer knows the deadline.
+		return
+	}
+	l.isRevoked = true
+	l.stopReading()
+	overdue := time.AfterFunc(timeout, func() {
+		l.reader.mu.Lock()
+		defer l.reader.mu.Unlock()
+		if l.isBusy || l.reader.options.OnRelease != nil {
+			l.lose("the hand-off has timed out")
+		}
+	})
+	context.AfterFunc(l.owned, func() { overdue.Stop() })
+}
+
+func (l *Lease) release() {
+	l.settle()
+	l.isReleased, l.hasChanged, l.batches = true, true, nil
+	l.stopReading()
+	signal(l.reader.wake)
+}
+
+// lose ends the handler's context. Whatever the handler does afterward does not count.
+func (l *Lease) lose(reason string) {
+	r := l.reader
+	if progress := l.progress(); !l.isReleased && r.hasGroup() &&
+		!(isEnd(l.position) && (!r.options.ManualCheckpoints || isEnd(progress.Checkpoint))) {
+		l.lossReason = reason
+	}
+	if l.isBusy && l.owned.Err() == nil {
+		time.AfterFunc(max(r.clock.until(l.activeAt)+r.options.StallTimeout, time.Second), l.endWait)
+		if l.lossReason != "" {
+			l.warn("canceling the handler, because this worker has lost the lease", "reason", reason)
+		}
+	}
+	l.release()
+	l.disown(l.lostError())
+	r.notify()
+}
+
+func (l *Lease) run() {
+	r := l.reader
+	defer l.endWait()
+	defer r.options.Metrics.track(l)()
+	r.mu.Lock()
+	// The handler of a lost lease on the same shard may still be running.
+	hasTurn := r.await(l.reading, func() bool { return r.turns[l.shardID] == nil })
+	if hasTurn {
+		r.turns[l.shardID] = l
+	}
+	r.mu.Unlock()
+	if hasTurn && l.check(l.choosePosition()) {
+		l.check(l.read())
+		l.check(l.prepareRelease())
+		<-l.reading.Done() // At the shard's end, the node ends the lease.
+	}
+	r.mu.Lock()
+	l.release()
+	l.isChoosing = false
+	reason := l.lossReason
+	r.mu.Unlock()
+	if reason != "" {
+		l.warn("this worker has lost the lease", "reason", reason)
+		r.count(l, Event{Counters: Counters{LeasesLost: 1}})
+		if r.options.OnLeaseLost != nil {
+			r.options.OnLeaseLost(l.shardID)
+		}
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if hasTurn {
+		delete(r.turns, l.shardID)
+		r.notify()
+	}
+}
+
+// check stops the worker after an error, unless the lease has ended.
+func (l *Lease) check(err error) bool {
+	if err != nil && err != errInterrupted && l.owned.Err() == nil {
+		l.reader.fail(fmt.Errorf("processing %s of %s: %w", l.shardID, l.reader.open.StreamName, err))
+	}
+	return err == nil
+}
+
+// busy runs the user's code once the lease is valid. ctx limits the wait for that.
+func (l *Lease) busy(ctx context.Context, records []Record, work func() error) error {
+	r := l.reader
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.await(ctx, l.renewFence) || ctx.Err() != nil {
+		return errInterrupted
+	}
+	l.isBusy, l.inFlight, l.activeAt = true, records, r.clock.nowMs()
+	r.mu.Unlock()
+	defer func() {
+		r.mu.Lock()
+		l.settle()
+		l.done.Store(0)
+		if l.isBusy, l.inFlight, l.settled = false, nil, 0; len(l.outputs) > 0 {
+			signal(r.wake)
+		}
+	}()
+	return work()
+}
+
+func (l *Lease) choosePosition() error {
+	r := l.reader
+	if r.options.ChoosePosition == nil {
+		return nil
+	}
+	return l.busy(l.reading, nil, func() error {
+		position, err := r.options.ChoosePosition(l.owned, l.shardID)
+		if err == nil && position != "" && !recordPosition.MatchString(position) {
+			err = invalid("ChoosePosition has returned %q, which is not the Position of a record", position)
+		}
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		if err == nil && position != "" && !l.isReleased {
+			l.position = position
+		}
+		l.isChoosing, l.hasChanged = err != nil, true
+		signal(r.wake)
+		return err
+	})
+}
+
+func (l *Lease) prepareRelease() error {
+	r := l.reader
+	if r.options.OnRelease == nil {
+		return nil
+	}
+	// During an outage, a worker that is stopping must not wait for a renewal forever.
+	ctx, cancel := context.WithTimeout(l.owned, r.options.LeaseDuration)
+	defer cancel()
+	err := l.busy(ctx, nil, func() error { return r.options.OnRelease(l.owned, l.shardID) })
+	if err == errInterrupted {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		l.lose("it was not renewed in time")
+	}
+	return err
+}
+
+// read returns nil at the shard's end.
+func (l *Lease) read() error {
+	r := l.reader
+	r.mu.Lock()
+	for l.reading.Err() == nil && !isEnd(l.position) {
+		if len(l.batches) == 0 {
+			r.mu.Unlock()
+			select {
+			case <-l.wake:
+			case <-l.reading.Done():
 			}
-			return context.Canceled
+			r.mu.Lock()
+			continue
 		}
-		_ = l.advance(last) // It cannot fail.
+		batch, after := l.batches[0], l.position
+		l.batches[0], l.batches = nil, l.batches[1:]
+		r.mu.Unlock()
+		err := l.process(batch, after)
+		r.mu.Lock()
+		if bad, isBad := errors.AsType[*expansionError](err); isBad {
+			l.avoidBlocks(bad)
+		} else if err != nil {
+			r.mu.Unlock()
+			return err
+		} else if l.advance(batch.Position); batch.WantsProgress {
+			signal(r.wake)
+		}
 	}
+	r.mu.Unlock()
 	return nil
 }
 
-// beginHandling waits while the leases may have expired.
-func (l *lease) beginHandling() error {
-	w := l.worker
-	for l.reading.Err() == nil && w.working.Err() == nil {
-		term := w.term.Load()
-		l.mu.Lock()
-		isValid := term.isValid() && l.owned.Err() == nil
-		l.isHandling = isValid
-		l.mu.Unlock()
-		if isValid {
-			return nil
-		}
-		select {
-		case <-term.renewed:
-		case <-l.reading.Done():
-		}
-	}
-	return context.Canceled
-}
-
-func (l *lease) advance(to position) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.processed, l.isHandling = to, false
-	return nil
-}
-
-func (l *lease) progress() (processed position, isHandling bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.processed, l.isHandling
-}
-
-func (l *lease) handOff() {
-	w := l.worker
-	retries := w.client.newRetries("the hand-off of " + l.shardID + " of " + l.stream)
-	request := &pb.ReleaseLeasesRequest{Worker: l.identity, Leases: []*pb.LeaseRef{l.reference()}}
-	for {
-		failure := w.checkpoint(l.owned, []*lease{l})
-		if l.owned.Err() != nil {
-			l.reportLoss()
-			return
-		}
-		if failure == nil {
-			failure = w.client.call(l.owned, true, pb.ConsumerGroups_ReleaseLeases_FullMethodName,
-				request, &pb.ReleaseLeasesResponse{})
-		}
-		if failure == nil || l.owned.Err() != nil {
-			w.drop(l)
-			return
-		}
-		if !failure.isTransient() {
-			w.fail(failure)
-			return
-		}
-		if !retries.pause(w.working, failure) {
-			return
-		}
+// avoidBlocks lets the node decompress, in a new call unless this one already does.
+func (l *Lease) avoidBlocks(bad *expansionError) {
+	if r := l.reader; r.open.AcceptsBlocks {
+		l.warn("cannot decompress a block, so reading it again as single records", "error", bad.error)
+		l.batches, l.awaitsCall, r.avoidsBlocks = nil, true, true
+		r.endCall(nil)
 	}
 }

@@ -47,6 +47,8 @@ const (
 	forStreams
 	// It has no keepalive, because on a slow link a ping waits behind the records.
 	forUploads
+	// A reader takes each batch off the connection immediately, so it has a large window.
+	forReading
 )
 
 type linkID struct {
@@ -77,7 +79,7 @@ func newNodes(addresses []string, security *tls.Config) *nodes {
 			grpc.WithDisableServiceConfig(),
 			grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(32 << 20)),
 			grpc.WithConnectParams(grpc.ConnectParams{Backoff: reconnect, MinConnectTimeout: 10 * time.Second}),
-			// Otherwise gRPC buffers many megabytes for each shard of a slow reader.
+			// Otherwise gRPC buffers many megabytes for each call of a slow stub.
 			grpc.WithStaticStreamWindowSize(64 << 10),
 			grpc.WithStaticConnWindowSize(16 << 20),
 			grpc.WithWriteBufferSize(256 << 10),
@@ -112,6 +114,9 @@ func (n *nodes) choose(use purpose) (*link, *Error) {
 		if use != forUploads {
 			pings := keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 5 * time.Second}
 			options = append(options, grpc.WithKeepaliveParams(pings))
+		}
+		if use == forReading {
+			options = append(options, grpc.WithStaticStreamWindowSize(16<<20), grpc.WithReadBufferSize(256<<10))
 		}
 		conn, err := grpc.NewClient("dns:///"+address, options...)
 		if err != nil {

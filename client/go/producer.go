@@ -55,6 +55,7 @@ type ProducerOptions struct {
 	// CompressionLevel is a zstd level. The default is 1. The encoder has four
 	// speeds, which begin at the levels 1, 3, 6 and 10.
 	CompressionLevel int
+	Metrics          *Metrics
 }
 
 // Producer writes each record exactly once, and those of a key in the order of
@@ -272,6 +273,10 @@ func (p *Producer) take(onlyIfFull bool) *wave {
 	return w
 }
 
+func (p *Producer) count(counters Counters) {
+	p.options.Metrics.add(Event{Counters: counters, Stream: p.stream})
+}
+
 func (p *Producer) finishOldest() {
 	p.mu.Lock()
 	w := p.waves[0]
@@ -288,6 +293,11 @@ func (p *Producer) finishOldest() {
 		p.client.config.Logger.Error("trireme: records have failed",
 			"stream", p.stream, "count", failed.Count, "error", failed.First)
 	}
+	p.count(Counters{
+		Records:  int64(len(w.puts) - failed.Count),
+		Bytes:    int64(len(w.encoded) - len(w.puts)*recordPrefixBytes - w.failedBytes),
+		Failures: int64(failed.Count),
+	})
 	w.recycle()
 	close(w.done)
 }

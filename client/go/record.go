@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"crypto/md5"
 	"math/big"
-	"slices"
+	"strconv"
 	"time"
 
 	"github.com/klauspost/compress/zstd"
@@ -41,26 +41,19 @@ type Record struct {
 	Headers []Header
 }
 
+// Position returns the position after this record, which you can save, and return from
+// ChoosePosition or put into Positions. The positions of one shard sort as strings do.
+func (r Record) Position() string {
+	sub := strconv.FormatUint(r.SubSequenceNumber, 10)
+	return r.SequenceNumber + "/0000000"[:max(1, 8-len(sub))] + sub
+}
+
 // unpacker turns the stored records of one shard into those that were put.
 type unpacker struct {
 	shardID       string
 	hashKeys      *pb.HashKeyRange // Nil: the shard takes any key.
 	decompressAll bool
 	warn          func(message string, values ...any)
-}
-
-func recordOf(stored *pb.Record) Record {
-	record := Record{
-		Key:            stored.PartitionKey,
-		Data:           stored.Data,
-		SequenceNumber: stored.SequenceNumber,
-		ArrivalTime:    stored.ApproximateArrivalTimestamp.AsTime(),
-	}
-	for _, header := range stored.Headers {
-		record.Headers = append(record.Headers, Header{header.Name, header.Value})
-	}
-	record.Headers = slices.Clip(record.Headers)
-	return record
 }
 
 // unpack yields the stored record or its members, and returns false once yield has.

@@ -272,6 +272,7 @@ func (s *sender) sendAlone(ctx context.Context, b *batch) bool {
 	switch {
 	case failure.isTransient():
 		s.lastError = failure
+		s.producer.count(Counters{Retries: 1})
 		s.retries.pause(ctx, failure)
 	case failure.Is(ErrInUse) && b.hasHeaders:
 		s.batches = slices.Replace(s.batches, 0, 1, b.giveUpHeaders(failure)...)

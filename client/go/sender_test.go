@@ -51,7 +51,7 @@ func (c *cluster) store(request *pb.PutRecordsRequest) error {
 	var places []uint64
 	form := "entries"
 	for _, entry := range request.Records {
-		record := recordOf(&pb.Record{Headers: entry.Headers})
+		record := recordOf("", nil, "", nil, entry.Headers)
 		if c.isOld.Load() {
 			record.Headers = nil
 		}
@@ -99,7 +99,7 @@ func (c *cluster) messagesOf(run *pb.RecordBatch) (messages []Message, err error
 	if c.isOld.Load() || run.RecordCount == 0 {
 		return messages, nil
 	}
-	records, err := delivered(position{}, eventOf(&pb.RecordBlock{FirstSequenceNumber: numberOf(0),
+	records, err := delivered("", batchOf(&pb.RecordBlock{FirstSequenceNumber: numberOf(0),
 		RecordCount: run.RecordCount, Compression: run.Compression, EncodedRecords: run.EncodedRecords}))
 	for _, record := range records {
 		messages = append(messages, Message{Key: record.Key, Data: record.Data, Headers: record.Headers})

@@ -3,6 +3,7 @@ package trireme
 import (
 	"encoding/binary"
 	"math/bits"
+	"strings"
 	"unsafe"
 )
 
@@ -23,6 +24,8 @@ func wordsOf(number string) (words digitWords) {
 	}
 	return words
 }
+
+func isDecimal(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }
 
 func isSequenceNumber(text string) bool { return len(text) == sequenceDigits && isDecimal(text) }
 

@@ -9,14 +9,15 @@ import (
 // wave is the records that were put while the sender was busy with earlier ones.
 type wave struct {
 	*contents
-	hashKeys   map[uint32]string // By the record's place, for those that have one.
-	size       int
-	hasHeaders bool
-	openUntil  time.Time   // Its timeout counts from then.
-	sealer     *time.Timer // It spares each put a look at the clock.
-	isSealed   bool
-	failures   []callerFailures
-	done       chan struct{} // It is closed when all callbacks have returned.
+	hashKeys    map[uint32]string // By the record's place, for those that have one.
+	size        int
+	hasHeaders  bool
+	openUntil   time.Time   // Its timeout counts from then.
+	sealer      *time.Timer // It spares each put a look at the clock.
+	isSealed    bool
+	failures    []callerFailures
+	failedBytes int
+	done        chan struct{} // It is closed when all callbacks have returned.
 }
 
 // contents is the memory of a wave, which a later wave uses again.

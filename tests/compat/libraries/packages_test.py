@@ -1,5 +1,6 @@
 """The libraries as users install them, with the manual's programs."""
 
+import os
 import re
 import signal
 import subprocess
@@ -8,6 +9,7 @@ import unittest
 
 from drivers import DriverTest, environment_of
 from processes import die_with_parent
+from production import BINARIES
 from toolchain import TOOLS, TOP, python_path, run
 
 STEPS = [f"order-17 {step}\n" for step in ("created", "paid", "shipped")]
@@ -73,7 +75,9 @@ class PackagesTest(DriverTest):
         self.check_program(self.directory / "app")
 
     def test_the_go_librarys_own_tests(self):
-        self.call(TOOLS / "bin/unit_test")
+        triremed = os.path.abspath(f"{BINARIES}/triremed")
+        for name in ("unit_test", "fixture_test", "otel_test"):
+            self.call(TOOLS / "bin" / name, "-test.parallel=8", TRIREMED=triremed)
         self.call(TOOLS / "bin/api_test")
 
     def test_the_stubs_are_those_of_the_protos(self):

@@ -12,7 +12,6 @@ import (
 	"strconv"
 	"sync/atomic"
 	"syscall"
-	"time"
 
 	"trireme.dev/trireme"
 )
@@ -39,7 +38,7 @@ func printRecord(record trireme.Record) {
 
 func consume(ctx context.Context, client *trireme.Client, stream string, arguments []string) error {
 	options := trireme.ConsumerOptions{
-		LeaseDuration: must(time.ParseDuration(arguments[1] + "ms")),
+		LeaseDuration: milliseconds(arguments[1]),
 		OnLeaseLost:   func(shard string) { fmt.Println("lost", shard) },
 	}
 	options.OnRecordsExpired = func(shard string) { fmt.Println("expired", shard) }
@@ -74,6 +73,7 @@ func main() {
 	commands := map[string]func(context.Context, *trireme.Client, string, []string) error{
 		"produce": produce, "consume": consume, "subscribe": subscribe,
 		"upload": upload, "share": share, "forget": forget, "forward": forward,
+		"relay": relay, "drain": drain, "retry": retry, "hang": hang,
 	}
 	client := must(trireme.NewClient(trireme.Config{}))
 	defer client.Close()

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"trireme.dev/trireme"
 )
@@ -31,7 +30,7 @@ func putLines(ctx context.Context, producer *trireme.Producer) (err error) {
 }
 
 func upload(ctx context.Context, client *trireme.Client, stream string, arguments []string) error {
-	timeout := must(time.ParseDuration(arguments[0] + "ms"))
+	timeout := milliseconds(arguments[0])
 	// The scenarios count the bytes on the link.
 	producer := client.NewProducer(stream, &trireme.ProducerOptions{DeliveryTimeout: timeout, DisableCompression: true})
 	return errors.Join(putLines(ctx, producer), producer.Close(ctx))
