@@ -5,6 +5,7 @@ import re
 import signal
 import subprocess
 import sys
+import textwrap
 import unittest
 
 from drivers import DriverTest, environment_of
@@ -13,6 +14,15 @@ from production import BINARIES
 from toolchain import TOOLS, TOP, python_path, run
 
 STEPS = [f"order-17 {step}\n" for step in ("created", "paid", "shipped")]
+
+# What the fragments in the Python guide expect.
+PRELUDE = """
+import json, sqlite3, trireme, trireme.testing
+with trireme.testing.cluster() as ours, trireme.Client(ours.endpoint) as client:
+    for stream in ("orders", "orders-dead", "invoices"):
+        client.create_stream(stream)
+    client.producer("orders").put('{"amount": 250}').result()
+"""
 
 
 def programs_in(page, language):
@@ -47,18 +57,35 @@ class PackagesTest(DriverTest):
             self.assertEqual(process.communicate(timeout=60)[0], "")
             self.assertEqual(process.returncode, 0)
 
-    def test_a_wheel_runs_the_guide(self):
+    def test_a_wheel_runs_the_guides(self):
         self.pip("wheel", TOP / "client/python")
         (wheel,) = self.directory.glob("trireme-*-py3-none-any.whl")
         self.assertIn(self.root.local("version").split()[1], wheel.name)
         self.pip("install", "--target", "site", wheel)
         path = python_path(self.directory / "site")
-        *workers, stubs = programs_in("docs/guides/python.md", "python")
-        self.assertEqual(len(workers), 2)
-        for program in workers:
+        programs = programs_in("docs/guides/python.md", "python")
+        blocking, asynchronous, *fragments, stubs = programs
+        for program in (blocking, asynchronous):
             self.check_program(sys.executable, "-c", program, PYTHONPATH=path)
         output = self.call(sys.executable, "-c", stubs, PYTHONPATH=path)
         self.assertEqual(output, "64 shards\n")
+
+        variables = {"PYTHONPATH": path, "TRIREMED": f"{BINARIES}/triremed"}
+        variables["TRIREME_TLS_CA"] = ""
+        program = PRELUDE + textwrap.indent("".join(fragments), "    ")
+        output = self.call(sys.executable, "-c", program, **variables)
+        self.assertIn("""b'{"amount": 250}'\n250\nwriting 1 records\n""", output)
+        self.check_application(variables)
+
+    def check_application(self, variables):
+        page = (TOP / "docs/guides/application.md").read_text()
+        files = r"Save this [^`]*`(\w+\.py)`.*?^```python\n(.*?)^```$"
+        for name, program in re.findall(files, page, re.DOTALL | re.MULTILINE):
+            self.file(name).write_text(program)
+        output = self.call(
+            sys.executable, "-m", "pytest", "test_orders.py", **variables
+        )
+        self.assertIn("1 passed", output)
 
     def test_a_git_url_runs_the_readme(self):
         url = f"git+{TOP.as_uri()}#subdirectory=client/python"

@@ -502,7 +502,7 @@ class BlocksTest(NodeTestCase):
                 return (None for _ in requests if False)
 
         client = self.connect(Silent(), timeout=0.1)
-        with self.assertRaises(trireme.UnavailableError):
+        with self.assertRaisesRegex(trireme.Error, "has not responded"):
             client.subscriber("s", start="latest")
 
 

@@ -29,7 +29,7 @@ from opentelemetry import trace
 from opentelemetry.sdk.trace import TracerProvider
 from opentelemetry.sdk.trace.export import SimpleSpanProcessor
 from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
-from trireme import _consume_call, _outputs
+from trireme import _consume_call, _reader
 from trireme.v1 import streams_pb2, streams_pb2_grpc
 
 SHARD = "shardId-000000000000"
@@ -313,9 +313,9 @@ class HandlersTest(ClusterTestCase):
             wait_for("the loss", lambda: not hung.metrics().shards)
         self.assertIn(f"{SHARD} of {self.stream}: no record has been", logged.output[0])
         self.assertFalse(hung.holds_lease())
-        self.assertRaises(trireme.LeaseLostError, hung.checkpoint)
         with self.consumer() as successor:
             self.assertEqual(next(successor).data, b"hangs")
+        self.assertRaises(trireme.LeaseLostError, hung.checkpoint)
         next(hung)
         self.assertEqual(len(set(lost)), 2)
 
@@ -381,7 +381,7 @@ class RelayTest(ClusterTestCase):
         with (
             mock.patch.object(_consume_call, "_write", write_and_break),
             mock.patch.object(_consume_call, "is_transient", lambda error: True),
-            mock.patch.object(_outputs, "_UNCOMMITTED_BYTES_MAX", 50_000),
+            mock.patch.object(_reader, "_UNCOMMITTED_BYTES_MAX", 50_000),
             self.relay() as relay,
         ):
             relay.run(lambda record: record.data)

@@ -21,13 +21,13 @@ from trireme._errors import (
     UnavailableError,
     WorkerReplacedError,
 )
+from trireme._handling import Output
 from trireme._metrics import (
     BatchMetrics,
     DeliveryMetrics,
     ProducerMetrics,
     ReaderMetrics,
 )
-from trireme._outputs import Output
 from trireme._put_buffer import Delivery, PutResult
 from trireme._reader_options import Filter
 from trireme._records import Record

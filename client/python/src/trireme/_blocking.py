@@ -204,7 +204,8 @@ class Subscriber(_Iterable):
 
     def positions(self) -> dict[str, str]:
         """Where to resume after the records that it has returned so far."""
-        return _complete(self._core.positions())
+        self._session.origin.check()
+        return self._core.positions()
 
 
 class Client:

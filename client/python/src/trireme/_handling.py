@@ -1,24 +1,68 @@
 """Calls a handler or a relay's function, with retries and dead letters."""
 
-import random
-import types
-from collections.abc import AsyncIterable, Awaitable, Callable, Iterable, Mapping
+import dataclasses
+from collections.abc import Awaitable, Callable, Iterable, Mapping
+from types import AsyncGeneratorType, GeneratorType
 from typing import Any
 
+from trireme._encoding import GivenHeaders, bytes_of, check_headers, check_route
 from trireme._errors import invalid
-from trireme._outputs import Output, message_of, size_of
 from trireme._reader import FunctionKindError, Reader
 from trireme._reader_options import seconds_of
 from trireme._records import Record
-from trireme._shards import Batch
-from trireme.v1 import consume_pb2 as pb
+from trireme._shards import Batch, Fields
+
+_OPTIONS = "dead_letter_stream", "max_attempts", "on_failure", "retry_backoff"
+_OVERHEAD_BYTES = 200  # Of an output, here and in the node.
+_BACKOFF_SECONDS_MAX = 10
+_ERROR_CHARACTERS_MAX = 1024  # The node keeps no more.
+_ATTEMPTS_BEFORE_DEAD_LETTER = 3
+
+
+@dataclasses.dataclass(slots=True)
+class Output:
+    """A record that a relay writes. Without a key, it has that of its input."""
+
+    data: bytes | str
+    key: str | None = None
+    _: dataclasses.KW_ONLY
+    hash_key: int | None = None
+    headers: GivenHeaders | None = None
+
 
 Outputs = Output | bytes | str | Iterable[Output | bytes | str] | None
-SINGLE_OUTPUTS = (Output, bytes, str)
-_GENERATORS = (types.GeneratorType, types.AsyncGeneratorType)
-_OPTIONS = "dead_letter_stream", "max_attempts", "on_failure", "retry_backoff"
-_BACKOFF_SECONDS_MAX = 10
-_ATTEMPTS_BEFORE_DEAD_LETTER = 3
+_SINGLE_OUTPUTS = (Output, bytes, str)
+_NOT_AWAITABLE = (*_SINGLE_OUTPUTS, list, GeneratorType)
+
+
+def listed(outputs: Any) -> Iterable[Output | bytes | str]:
+    if isinstance(outputs, _SINGLE_OUTPUTS):
+        return (outputs,)
+    if isinstance(outputs, dict):  # Its keys would become the outputs.
+        raise TypeError("an output must be bytes, a str or an Output, not a dict")
+    return list(outputs)
+
+
+def _fields_of(outputs: Any, source: Record) -> tuple[list[Fields], int]:
+    """Checks them, and also returns an upper bound of their size."""
+    result, size = [], 0
+    for output in listed(outputs):
+        # An input without a key needs one that is the same in every attempt.
+        fields: Fields = {"partition_key": source.key or source.sequence_number}
+        if isinstance(output, Output):
+            check_route(output.key, output.hash_key)
+            if output.key:
+                fields["partition_key"] = bytes_of(output.key, "the key").decode()
+            if output.hash_key is not None:
+                fields["explicit_hash_key"] = str(int(output.hash_key))
+            if headers := output.headers and check_headers(output.headers):
+                fields["headers"] = [{"name": n, "value": v} for n, v in headers]
+                size += sum(4 * len(name) + len(value) + 10 for name, value in headers)
+            output = output.data
+        fields["data"] = data = bytes_of(output, "an output's data")
+        size += _OVERHEAD_BYTES + 4 * len(fields["partition_key"]) + len(data)
+        result.append(fields)
+    return result, size
 
 
 class Handling:
@@ -32,6 +76,7 @@ class Handling:
         if type(attempts) is not int or attempts < 1:
             raise invalid(f"max_attempts is {attempts!r}; use an integer of at least 1")
         self._backoff = seconds_of(options, "retry_backoff", 0.1)
+        self._failed: tuple[Record | None, int] = None, 0  # With its attempts.
 
     def check_iteration(self) -> None:
         if self._given:
@@ -49,75 +94,54 @@ class Handling:
         while taken := await take(1):
             record: Record | None = taken[0]
             while record and (batch := call.held):
+                key, data = record.key, record.data
                 try:
-                    outputs = await self._attempt(function, record, has_outputs)
-                    if outputs:
-                        call.outbox.add(batch.shard, record, outputs, size_of(outputs))
-                        call.counters.outputs += len(outputs)
-                except FunctionKindError:
-                    raise
+                    result = function(record)
+                    if not (result is None or isinstance(result, _NOT_AWAITABLE)):
+                        result = await reader.result_of(result)
+                    if has_outputs and result is not None:
+                        if isinstance(result, AsyncGeneratorType):
+                            result = [one async for one in result]
+                        outputs, size = _fields_of(result, record)
+                        if outputs:
+                            call.outbox.add(batch.shard, record, outputs, size)
+                            call.counters.outputs += len(outputs)
+                    elif isinstance(result, (GeneratorType, AsyncGeneratorType)):
+                        raise FunctionKindError("only a relay's function can yield")
                 except Exception as error:
+                    record.key, record.data = key, data  # The function may change them.
                     await self._on_failure(batch, record, error)
                     break
                 batch.processed = batch.taken
                 record = reader.take_quickly()
 
-    async def _attempt(
-        self, function: Callable[[Record], Any], record: Record, has_outputs: bool
-    ) -> list[pb.Output]:
-        # The function may assign to these, but a later attempt needs the original.
-        key, data = record.key, record.data
-        try:
-            result = function(record)
-            if not (result is None or isinstance(result, SINGLE_OUTPUTS)):
-                result = await self._reader.result_of(result)
-            if not has_outputs and isinstance(result, _GENERATORS):
-                raise FunctionKindError("only a relay's function can yield")
-            if result is None or not has_outputs:
-                return []
-            if isinstance(result, SINGLE_OUTPUTS):
-                result = [result]
-            elif isinstance(result, AsyncIterable):
-                result = [one async for one in result]
-            elif isinstance(result, Mapping):  # Its keys would become the outputs.
-                raise TypeError("an output must be bytes, a str or an Output")
-            return [message_of(one, record) for one in result]
-        finally:
-            record.key, record.data = key, data
-
     async def _on_failure(self, batch: Batch, record: Record, error: Exception) -> None:
         """The next `take` returns the record again, unless it is a dead letter."""
-        reader, call, shard = self._reader, self._call, batch.shard
-        # The handler may have checkpointed the record, which then is not retried.
-        if batch.processed == (taken := batch.taken):
+        reader, call, shard, taken = self._reader, self._call, batch.shard, batch.taken
+        # A record that the handler has checkpointed cannot be retried.
+        if batch.processed == taken or type(error) is FunctionKindError:
             raise error
         reader.begin_loop()
-        if batch.failed is not record:
-            batch.failed, batch.attempts = record, 0
-        batch.attempts = attempts = batch.attempts + 1
+        attempts = self._failed[1] + 1 if self._failed[0] is record else 1
+        self._failed = record, attempts
         call.counters.failed_attempts += 1
         await reader.hook("on_failure", record, error)
-        failure = (
-            f"record {record.position} has failed in attempt {attempts}: {error!r}"
-        )
+        failure = f"attempt {attempts} of {record.position} has failed: {error!r}"
         if attempts < self._attempts_max:
             call.warn(shard.id, f"{failure}; retrying")
             longest = max(_BACKOFF_SECONDS_MAX, self._backoff)
             seconds = min(self._backoff * 2 ** min(attempts - 1, 32), longest)
-            pause = call.until(
-                lambda: call.is_stopped or shard.is_revoked,
-                seconds * random.uniform(0.8, 1.2),
-            )
+            pause = call.until(lambda: call.is_stopped or shard.is_revoked, seconds)
             await reader.on_loop(pause)
         elif self._has_dead_letters:
             call.warn(shard.id, f"{failure}; writing it to the dead-letter stream")
-            letter = message_of(Output(record.data, headers=record.headers), record)
-            text = str(error) or type(error).__name__
-            letter.error = text.encode(errors="replace")[:4096].decode(errors="ignore")
-            letter.attempts = attempts
-            call.outbox.add(shard, record, [letter], size_of([letter]))
+            whole = Output(record.data, headers=record.headers)
+            (letter,), size = _fields_of(whole, record)
+            text = (str(error) or type(error).__name__)[:_ERROR_CHARACTERS_MAX]
+            letter |= {"error": text.encode(errors="replace"), "attempts": attempts}
+            call.outbox.add(shard, record, [letter], size + 4 * len(text))
             call.counters.dead_letters += 1
             batch.processed = batch.taken = taken
         else:
-            batch.failed = None
+            self._failed = None, 0
             raise error

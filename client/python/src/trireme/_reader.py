@@ -11,35 +11,27 @@ import math
 import operator
 import time
 from collections.abc import Awaitable, Callable, Coroutine, Mapping
-from typing import Any, Protocol, TypeVar
+from typing import Any
 
 from trireme._connection import Connection
 from trireme._consume_call import ConsumeCall
 from trireme._encoding import DecompressionError, Decompressor
 from trireme._errors import (
-    ClosedError,
     LeaseLostError,
     UnavailableError,
     WorkerReplacedError,
     invalid,
 )
 from trireme._metrics import BatchMetrics, ReaderMetrics
-from trireme._outputs import Report
 from trireme._reader_options import seconds_of
 from trireme._records import NeedsUnpacking, Record, records_of
 from trireme._shards import END, Batch, Shard, lease_clock
 from trireme.v1 import consume_pb2 as pb
 
-T = TypeVar("T")
 _QUICK_SECONDS = 100e-6  # A fork takes much longer.
 _RECENT_SECONDS = 5
+_UNCOMMITTED_BYTES_MAX = 16 << 20
 _position_of = operator.attrgetter("position")
-
-
-class OnLoop(Protocol):
-    """Runs a coroutine on the library's loop."""
-
-    def __call__(self, work: Coroutine[Any, Any, T], /) -> Awaitable[T]: ...
 
 
 class Reader:
@@ -48,11 +40,11 @@ class Reader:
         connection: Connection,
         opening: pb.ConsumeOpen,
         options: Mapping[str, Any],
-        on_loop: OnLoop,
+        on_loop: Callable[[Coroutine[Any, Any, Any]], Awaitable[Any]],
         is_blocking: bool = False,
     ) -> None:
         self.call = ConsumeCall(connection, opening, options.keys())
-        self.on_loop = on_loop
+        self.on_loop = on_loop  # It runs a coroutine on the library's loop.
         self.lag = 0.0
         self.is_aborted = False  # An exception has ended the user's block.
         self._options = options
@@ -61,8 +53,8 @@ class Reader:
         self._quick_until = -math.inf  # By lease_clock.
         self._idle_timeout = seconds_of(options, "idle_timeout", math.inf)
         self._idle_since: float | None = None
-        self._question: Report | None = None  # Whether the idle reader has caught up.
-        self._checked_at = 0.0  # When it was asked, or the last filtered record.
+        # When the idle reader has asked whether it has caught up.
+        self._asked_at: float | None = None
 
     def take_quickly(self) -> Record | None:
         """Returns the next record of the batch, or None if that needs `take`.
@@ -96,18 +88,19 @@ class Reader:
                 if not await self.wait(self._await_work()):
                     return []
             elif not batch:
-                self._hold_next()
+                # It stays in its queue, so that an interrupt cannot lose it.
+                if batches := call.batches:
+                    batches[0].shard.batch = call.held = batches[0]
             elif batch.begun_at is None:
                 await self._begin(batch)
             else:
-                self._idle_since = self._question = None
-                self._quick_until = min(
-                    lease_clock() + _QUICK_SECONDS, call.valid_until
-                )
+                self._idle_since = self._asked_at = None
+                soon = lease_clock() + _QUICK_SECONDS
+                self._quick_until = min(soon, call.valid_until)
                 records = batch.records[batch.taken : batch.taken + count]
                 batch.taken += len(records)
                 return records
-        if isinstance(call.failure, ClosedError) and call.is_stopped:
+        if call.is_closed():
             return []
         raise call.failure
 
@@ -115,14 +108,9 @@ class Reader:
         call = self.call
         if call.events or (call.held and call.held.shard.is_revoked):
             return True
-        may_process = lease_clock() < call.valid_until and not call.outbox.is_full()
-        return bool(call.held or call.batches) and may_process
-
-    def _hold_next(self) -> None:
-        """The batch stays in its queue, so that an interrupt cannot lose it."""
-        if batches := self.call.batches:
-            # From here on, the call does not release the shard.
-            batches[0].shard.batch = self.call.held = batches[0]
+        if not (call.held or call.batches) or lease_clock() >= call.valid_until:
+            return False
+        return call.outbox.size() < _UNCOMMITTED_BYTES_MAX
 
     async def _begin(self, batch: Batch) -> None:
         call, message, shard = self.call, batch.message, batch.shard
@@ -137,7 +125,7 @@ class Reader:
                 first = message.blocks[0].first_sequence_number
                 cause = f"cannot decompress a block at or after {first}: {error}"
                 call.warn(shard.id, f"{cause}; reading again without blocks")
-            await self.on_loop(call.read_without_blocks())
+            await self.on_loop(call.open(accepts_blocks=False))
             return await self._leave(batch)
         if records and records[0].position <= shard.passed:
             del records[: bisect.bisect(records, shard.passed, key=_position_of)]
@@ -154,18 +142,15 @@ class Reader:
             batches.popleft()
         call.held = None
         call.counters.records += batch.processed
-        if message.wants_progress or shard.is_revoked or call.outbox.has_unsent():
+        if message.wants_progress or shard.is_revoked or call.outbox.size():
             call.report_soon()
         if batch.begun_at is None or not (batch.processed or message.filtered_count):
             return
         call.counters.filtered_records += message.filtered_count
-        self._checked_at = time.monotonic()
-        if "on_batch" in self._options:
-            seconds = time.monotonic() - batch.begun_at
-            counts = batch.processed, message.filtered_count
-            await self.hook(
-                "on_batch", BatchMetrics(shard.id, *counts, self.lag, seconds)
-            )
+        now, counts = time.monotonic(), (batch.processed, message.filtered_count)
+        self._asked_at = self._asked_at and now  # The node is still reading.
+        metrics = BatchMetrics(shard.id, *counts, self.lag, now - batch.begun_at)
+        await self.hook("on_batch", metrics)
 
     # --- the user's functions ---
 
@@ -184,33 +169,30 @@ class Reader:
 
     async def _run_event(self) -> None:
         """If a hook that a shard waits for fails, the next `take` calls it again."""
-        call = self.call
-        name, shard_id = call.events[0]
-        shard = call.shards.get(shard_id)
+        name, shard_id = self.call.events[0]
         if name.startswith("on_"):
-            call.events.popleft()
-            await self.hook(name, shard_id)
+            await self.hook(*self.call.events.popleft())
             return
-        if shard and name == "before_release" and shard.is_revoked:
-            await self._prepare_release(shard)
-        if shard and name == "choose_position" and not shard.is_started:
-            shard.passed = await self.hook(name, shard_id) or shard.passed
-            shard.is_started = True
-        call.touched.update([shard] if shard else [])
-        call.events.popleft()
-        call.report_soon()
+        if shard := self.call.shards.get(shard_id):
+            if name == "before_release" and shard.is_revoked:
+                await self._prepare_release(shard)
+            if name == "choose_position" and not shard.is_started:
+                shard.passed = await self.hook(name, shard_id) or shard.passed
+                shard.is_started = True
+            self.call.touched.add(shard)
+            self.call.report_soon()
+        self.call.events.popleft()
 
     async def _prepare_release(self, shard: Shard) -> None:
-        if shard.is_started and not shard.is_lost and not shard.has_had_hook:
+        if shard.awaits_hook and shard.is_started and not shard.is_lost:
             await self.hook("before_release", shard.id)
-        shard.has_had_hook = True
+        shard.awaits_hook = False
 
     async def prepare_close(self) -> None:
-        if "before_release" not in self._options or self.is_aborted:
-            return
         self.begin_loop()
-        for shard in [] if self.call.failure else list(self.call.shards.values()):
-            await self._prepare_release(shard)
+        if not (self.is_aborted or self.call.failure):
+            for shard in list(self.call.shards.values()):
+                await self._prepare_release(shard)
 
     # --- positions ---
 
@@ -243,7 +225,7 @@ class Reader:
             if not shard:
                 raise
             raise _lease_lost(shard.id) from None
-        if shard and shard.is_lost and not shard.is_given_up:
+        if shard and shard.is_lost:
             raise _lease_lost(shard.id)
 
     def _mark(self, record: Record) -> Shard:
@@ -258,9 +240,10 @@ class Reader:
         self.call.touched.add(shard)
         return shard
 
-    async def positions(self) -> dict[str, str]:
+    def positions(self) -> dict[str, str]:
         self.finish_current()
-        return await self.on_loop(self.call.positions())
+        held = [(one.id, one.position()) for one in list(self.call.shards.values())]
+        return self.call.positions | {shard: text for shard, text in held if text}
 
     def metrics(self) -> ReaderMetrics:
         metrics, batch = dataclasses.replace(self.call.counters), self.call.held
@@ -271,7 +254,7 @@ class Reader:
 
     # --- waiting ---
 
-    async def wait(self, work: Coroutine[Any, Any, T]) -> T:
+    async def wait(self, work: Coroutine[Any, Any, Any]) -> Any:
         """This time does not count as a stall."""
         self.call.is_waiting = True
         try:
@@ -285,22 +268,22 @@ class Reader:
 
         def is_ready() -> bool:
             has_ended = call.has_ended and not (call.held or call.batches)
-            is_idle = self._question and call.is_answered(self._question)
+            is_idle = self._asked_at and call.is_answered("check_caught_up")
             return bool(call.is_stopped or self._has_work() or has_ended or is_idle)
 
         self._idle_since = self._idle_since or time.monotonic()
         seconds = self._idle_since + self._idle_timeout - time.monotonic()
         while not await call.until(is_ready, seconds):
-            # It outlasts batches without records, which a filter causes all the time.
-            if not self._question:
-                self._question = call.ask(check_caught_up=True)
-                self._checked_at = time.monotonic()
-            if (seconds := self._checked_at + timeout - time.monotonic()) <= 0:
+            # The question outlasts batches without records, which a filter causes.
+            if not self._asked_at:
+                self._asked_at = time.monotonic()
+                call.ask("check_caught_up")
+            if (seconds := self._asked_at + timeout - time.monotonic()) <= 0:
                 self._check_patience(-seconds)
                 seconds = 1
         if call.is_stopped or self._has_work():
             return True
-        self._idle_since = self._question = None
+        self._idle_since = self._asked_at = None
         return False
 
     def _check_patience(self, overdue: float) -> None:
@@ -309,7 +292,7 @@ class Reader:
         ms = 3 * settings.lease_duration_ms + settings.hand_off_timeout_ms
         is_failing = time.monotonic() - call.failed_at < _RECENT_SECONDS
         if is_failing or not call.opening.group_name or overdue >= ms / 1000:
-            self._idle_since = self._question = None
+            self._idle_since = self._asked_at = None
             raise UnavailableError(
                 "Unavailable",
                 f"{call.opening.stream_name} may have unread records, but none has "

@@ -24,6 +24,10 @@ class NeedsUnpacking(Exception):
     """A record may be aggregated or compressed. The node unpacks those much faster."""
 
 
+def position_of(sequence_number: str, sub_sequence_number: int) -> str:
+    return f"{sequence_number}/{str(sub_sequence_number).zfill(7)}"
+
+
 def _shared_field(index: int) -> Any:
     return property(lambda record: record._shared[index])
 
@@ -74,7 +78,7 @@ class Record:
     @property
     def position(self) -> str:
         """A reader that starts from it gets the shard's records after this one."""
-        return f"{self.sequence_number}/{self.sub_sequence_number:07d}"
+        return position_of(self.sequence_number, self.sub_sequence_number)
 
 
 def _record_of(

@@ -1,17 +1,24 @@
-"""What a reader's call and the user's thread share about shards and their records.
+"""The shards, batches and outputs that a reader's call and the user's thread share.
 
 There is no lock, because a signal handler could block on it. Each field has one writer.
 """
 
+import collections
 import functools
 import math
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Collection
+from typing import Any
 
-from trireme._records import Record
+from trireme._errors import invalid
+from trireme._records import Record, position_of
 from trireme.v1 import consume_pb2 as pb
 
 END = "end"  # The start of a finished shard's position.
+_INPUT_BYTES_MAX = 15 << 20  # The outputs of one input must fit into one report.
+_REPORT_BYTES = 1 << 20
+
+Fields = dict[str, Any]  # Of a `pb.Output`, which is cheaper to build in its place.
 
 # It also counts the time for which the machine is suspended, on Linux.
 lease_clock: Callable[[], float] = time.monotonic
@@ -29,8 +36,6 @@ class Batch:
         self.begun_at: float | None = None  # It has its records from then on.
         self.taken = 0  # The user has got so many.
         self.processed = 0
-        self.failed: Record | None = None
-        self.attempts = 0  # Of that record.
 
     def is_processed(self) -> bool:
         return self.begun_at is not None and self.processed == len(self.records)
@@ -39,24 +44,30 @@ class Batch:
 class Shard:
     """One lease of a shard."""
 
-    def __init__(self, assigned: pb.ShardAssigned, is_started: bool) -> None:
+    def __init__(
+        self,
+        assigned: pb.ShardAssigned,
+        opening: pb.ConsumeOpen,
+        hooks: Collection[str],
+    ) -> None:
         self.id = assigned.shard_id
         self.counter = assigned.lease_counter
+        self._is_manual = opening.manual_checkpoints
 
         # The loop's own.
         self.is_revoked = False  # The user gets no more of its records.
         self.deadline = math.inf  # By lease_clock.
         self.is_given_up = False  # It was reported as released or finished.
-        self.is_lost = False
+        self.is_lost = False  # It was taken away before that.
+        self.lag = 0.0
 
         # The user's own.
-        self.is_started = is_started  # Otherwise the program chooses its position.
-        self.has_had_hook = False  # The program's `before_release`.
+        self.is_started = not opening.chooses_positions
+        self.awaits_hook = "before_release" in hooks
         self.batch: Batch | None = None  # The user is busy with it.
         self.passed = assigned.position  # Before that batch.
         self.last_passed = ""  # The last record before that batch.
         self.mark = ""  # The program's manual checkpoint.
-        self.lag = 0.0
 
     def last_processed(self) -> str:
         """The position of the last record that the program has processed."""
@@ -77,18 +88,69 @@ class Shard:
         self.passed = max(self.passed, self.last_passed, end)
         self.batch = None
 
-    def progress(self, is_manual: bool, needs_hook: bool) -> pb.ShardProgress:
+    def progress(self) -> pb.ShardProgress:
         """The user may continue meanwhile, so the order of these reads matters."""
-        is_free = not self.batch and (self.has_had_hook or not needs_hook)
-        release = self.is_revoked and is_free
+        release = self.is_revoked and not (self.batch or self.awaits_hook)
         checkpoint = position = self.position()
-        if is_manual and (mark := self.mark) < self.last_processed():
+        if self._is_manual and (mark := self.mark) < self.last_processed():
             checkpoint = mark
         self.is_given_up = release or checkpoint.startswith(END)
         return pb.ShardProgress(
             shard_id=self.id,
             lease_counter=self.counter,
             position=position,
-            checkpoint=checkpoint if is_manual else None,
+            checkpoint=checkpoint if self._is_manual else None,
             release=release,
         )
+
+
+class Outbox:
+    """The outputs and dead letters of a worker, until the node has committed them."""
+
+    def __init__(self) -> None:
+        self._added = collections.deque[tuple[Shard, Record, list[Fields], int]]()
+        self._added_bytes = 0  # The user's own.
+        self._committed_bytes = 0  # The loop's own, as is the rest.
+        # With their sizes. Those that the current call has sent have a number.
+        self._reports = collections.deque[tuple[pb.ConsumeProgress, list[int]]]()
+
+    def add(
+        self, shard: Shard, source: Record, outputs: list[Fields], size: int
+    ) -> None:
+        """For the user's thread, before `source` counts as processed."""
+        if size > _INPUT_BYTES_MAX:
+            raise invalid(f"a record's outputs take {size} bytes; the limit is 15 MiB")
+        self._added_bytes += size
+        self._added.append((shard, source, outputs, size))
+
+    def size(self) -> int:
+        return self._added_bytes - self._committed_bytes
+
+    def take_unsent(self) -> list[pb.ConsumeProgress]:
+        """Each report has the positions that cover its outputs."""
+        total, last_shard, last_source = _REPORT_BYTES, None, None
+        for _ in range(len(self._added)):
+            shard, source, outputs, size = self._added.popleft()
+            if (total := total + size) > _REPORT_BYTES:
+                report, sizes, total, last_shard = pb.ConsumeProgress(), [0], size, None
+                self._reports.append((report, sizes))
+            if shard is not last_shard:
+                part = report.shards.add(shard_id=shard.id, lease_counter=shard.counter)
+            number, place = source.sequence_number, source.sub_sequence_number
+            # After an interrupt, a record may have been handled again.
+            for one in () if source is last_source else outputs:
+                part.outputs.add(
+                    sequence_number=number, sub_sequence_number=place, **one
+                )
+            part.position = position_of(number, place)
+            last_shard, last_source = shard, source
+            sizes.append(size)
+        return [report for report, _ in self._reports if not report.number]
+
+    def send_again(self) -> None:
+        for report, _ in self._reports:
+            report.number = 0
+
+    def commit(self, number: int) -> None:
+        while self._reports and 0 < self._reports[0][0].number <= number:
+            self._committed_bytes += sum(self._reports.popleft()[1])

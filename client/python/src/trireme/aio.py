@@ -3,6 +3,7 @@
 import asyncio
 import time
 from collections.abc import (
+    AsyncGenerator,
     AsyncIterator,
     Awaitable,
     Callable,
@@ -20,9 +21,8 @@ from trireme._config import ClientOptions
 from trireme._encoding import GivenHeaders, encode_headers
 from trireme._errors import BufferFullError
 from trireme._failures import Caller, current_caller
-from trireme._handling import Handling, Outputs
+from trireme._handling import Handling, Output, Outputs
 from trireme._metrics import DeliveryMetrics, ProducerMetrics, ReaderMetrics
-from trireme._outputs import Output
 from trireme._put_buffer import Delivery
 from trireme._reader import Reader
 from trireme._reader_options import (
@@ -211,7 +211,8 @@ class Relay(_Worker):
     async def run(
         self,
         function: Callable[
-            [Record], Outputs | Awaitable[Outputs] | AsyncIterator[Output | bytes | str]
+            [Record],
+            Outputs | Awaitable[Outputs] | AsyncGenerator[Output | bytes | str, None],
         ],
     ) -> None:
         """Writes what `function` returns or yields for each record, exactly once."""
@@ -223,7 +224,8 @@ class Subscriber(_Iterable):
 
     async def positions(self) -> dict[str, str]:
         """Where to resume after the records that it has returned so far."""
-        return await self._core.positions()
+        self._session.origin.check()
+        return self._core.positions()
 
 
 class Client:

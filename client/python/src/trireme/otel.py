@@ -13,8 +13,7 @@ from typing import Any
 from opentelemetry import context, propagate, trace
 
 from trireme._encoding import GivenHeaders
-from trireme._handling import SINGLE_OUTPUTS
-from trireme._outputs import Output
+from trireme._handling import Output, listed
 from trireme._reader import FunctionKindError
 from trireme._records import Record
 
@@ -79,10 +78,8 @@ def _traced(function: _Function, finish: Callable[[Any], Any]) -> _Function:
 
 
 def _with_context(outputs: Any) -> Any:
-    if outputs is None or isinstance(outputs, Mapping):
-        return outputs
-    listed = [outputs] if isinstance(outputs, SINGLE_OUTPUTS) else outputs
-    whole = (one if isinstance(one, Output) else Output(one) for one in listed)
+    given = () if outputs is None else listed(outputs)
+    whole = (one if isinstance(one, Output) else Output(one) for one in given)
     return [dataclasses.replace(one, headers=inject(one.headers)) for one in whole]
 
 
