@@ -34,6 +34,7 @@ namespace {
 constexpr std::chrono::milliseconds kProgressInterval(200);
 // So that the lag and the rate of a slow program are those of a moment ago.
 constexpr int kRecordsPerBatch = 100;
+constexpr int kReadRecordsPerBatch = 500;
 constexpr absl::Duration kUpToDate = absl::Seconds(1);
 
 std::string LagText(const client::ConsumerMetrics& metrics) {
@@ -115,7 +116,11 @@ class Consumption {
     }
     // Told by shard.
     if (result.ok() && has_unfinished_) return kExitFailed;
-    return result.ok() ? static_cast<int>(kExitOk) : session_.Fail(result);
+    if (result.ok()) return kExitOk;
+    if (!session_.interrupt().cancelled()) return session_.Fail(result);
+    // The signal has only asked for the stop, so it does not explain the error.
+    Write("", std::string(result.message()));
+    return kExitFailed;
   }
 
  private:
@@ -328,7 +333,9 @@ int Consume(Session& session, ConsumeOptions& options) {
   client::ReadingOptions& reading = options.consumer.reading;
   reading.unpack = !options.raw;
   reading.checkpoint = client::CheckpointMode::kExplicit;
-  reading.records_max = kRecordsPerBatch;
+  reading.records_max = options.program.ack == AckMode::kRead
+                            ? kReadRecordsPerBatch
+                            : kRecordsPerBatch;
   if (options.poll) reading.mode = client::ReadMode::kPoll;
   // A worker waits for its stream's nodes; whoever starts one wants to know.
   const auto client = session.client();

@@ -69,20 +69,26 @@ absl::Status ShardProgram::Process(const client::RecordBatch& batch,
   // A shard that has caught up no longer needs the buffer of its backlog.
   if (given_.empty() && batch.behind_latest == absl::ZeroDuration())
     lines_.shrink_to_fit();
-  std::string line;
   for (const client::UserRecord& record : batch.records) {
-    line.clear();
+    const size_t before = lines_.size();
     if (options_.format.has_value()) {
-      options_.format->Append(shard_id_, record, &line);
+      options_.format->Append(shard_id_, record, &lines_);
     } else {
-      AppendRecordLine(shard_id_, record, &line);
+      AppendRecordLine(shard_id_, record, &lines_);
     }
-    while (!HasRoomFor(line.size())) {
-      if (!Turn(checkpointer, kTick)) return Interrupted();
+    const size_t bytes = lines_.size() - before;
+    if (!HasRoomFor(bytes)) {
+      const std::string line = lines_.substr(before);
+      lines_.resize(before);
+      while (!HasRoomFor(bytes)) {
+        if (!Turn(checkpointer, kTick)) return Interrupted();
+      }
+      lines_.append(line);
     }
-    given_bytes_ += line.size();
-    given_.push_back({record.position, line.size()});
-    lines_.append(line);
+    given_bytes_ += bytes;
+    const auto& [number, sub_sequence_number] = record.position;
+    given_.push_back(
+        {{number.begin(), number.end()}, sub_sequence_number, bytes});
   }
   while (HasUnwritten()) {
     if (!Turn(checkpointer, kTick)) return Interrupted();
@@ -246,7 +252,7 @@ void ShardProgram::Acknowledge(const Acknowledgement& ack) {
   bool known = acknowledged_.has_value() &&
                to.sequence_number <= acknowledged_->sequence_number;
   for (; count < written_; ++count) {
-    const RecordPosition& position = given_[count].position;
+    const RecordPosition position = given_[count].position();
     if (position.sequence_number == to.sequence_number &&
         !ack.sub_sequence_number.has_value()) {
       // One line for each of those that share the number will do.
@@ -258,7 +264,7 @@ void ShardProgram::Acknowledge(const Acknowledgement& ack) {
   }
   // It lies before something that was given, or is the last of that.
   known = known || count < written_ ||
-          (count > 0 && given_[count - 1].position == to);
+          (count > 0 && given_[count - 1].position() == to);
   if (known) return AcknowledgeFirst(count);
   if (std::exchange(told_unknown_, true)) return;
   hooks_.tell(
@@ -279,7 +285,7 @@ void ShardProgram::AcknowledgeRead() {
 
 void ShardProgram::AcknowledgeFirst(size_t count) {
   if (count == 0) return;
-  acknowledged_ = given_[count - 1].position;
+  acknowledged_ = given_[count - 1].position();
   for (size_t i = 0; i < count; ++i) {
     done_bytes_ += given_.front().bytes;
     given_bytes_ -= given_.front().bytes;

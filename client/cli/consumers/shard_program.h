@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
@@ -105,7 +106,12 @@ class ShardProgram : public client::RecordProcessor {
   };
   // One that is not acknowledged.
   struct Given {
-    client::RecordPosition position;
+    client::RecordPosition position() const {
+      return {{number.begin(), number.end()}, sub_sequence_number};
+    }
+
+    absl::InlinedVector<char, 56> number;  // A string would allocate memory.
+    uint64_t sub_sequence_number = 0;
     size_t bytes = 0;  // Of its line.
   };
 

@@ -109,7 +109,8 @@ TEST_F(CliTest, MessagesNameTheFlagTheValueAndWhatIsAllowed) {
       {{"frobnicate"},
        "unknown command `frobnicate`; the commands of `trireme` are stream, "
        "shard, consumer, group, consume, resource, queue, channel, schema, "
-       "account, put, get, tail, cluster, key, role, auth, context, login, "
+       "account, put, get, tail, search, cluster, key, role, auth, context, "
+       "login, "
        "whoami, cert, backup, debug, bench, demo, completion, version\n"},
       {{"stream", "make", "s"},
        "unknown command `make`; the commands of `trireme stream` are create, "
