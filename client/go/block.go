@@ -8,15 +8,16 @@ import (
 	pb "trireme.dev/trireme/triremev1"
 )
 
-// block is the remaining records of a RecordBlock. Their data are slices of it.
+// block is the records of a RecordBlock. Their data are slices of it.
 // Their keys and header names share another allocation, so that a program that
 // keeps the keys in a map does not keep all the data.
 type block struct {
-	rest    encodedRecord
-	numbers sequenceNumbers
-	arrival time.Time
-	texts   strings.Builder
-	headers []Header
+	encoded       encodedRecord
+	offset, place int // Of the next record.
+	numbers       sequenceNumbers
+	arrival       time.Time
+	texts         strings.Builder
+	headers       []Header
 }
 
 // parseBlock checks all of the message's expanded records.
@@ -40,7 +41,7 @@ func parseBlock(message *pb.RecordBlock, encoded []byte) (*block, error) {
 		return nil, fmt.Errorf("its sequence number does not have %d digits", sequenceDigits)
 	}
 	b := &block{
-		rest:    encoded,
+		encoded: encoded,
 		numbers: numbersFrom(message.FirstSequenceNumber, count),
 		arrival: time.UnixMilli(message.ArrivalMs).UTC(),
 		headers: make([]Header, headerCount),
@@ -54,15 +55,12 @@ func (b *block) keep(text []byte) string {
 	return b.texts.String()[b.texts.Len()-len(text):]
 }
 
-// next sets the stored fields of a record, or returns false at the end.
-func (b *block) next(record *Record) bool {
-	r := b.rest
-	if len(r) == 0 {
-		return false
-	}
-	record.Key, record.Data, record.Headers = b.keep(r.key()), r.body(), nil
-	record.SequenceNumber, record.ArrivalTime = b.numbers.at(0), b.arrival
-	b.rest, b.numbers = r[r.end():], b.numbers[sequenceDigits:]
+// next returns the stored fields of a record. It is a value, and the block has only
+// offsets to update, because a pointer that is written to the heap slows down the GC.
+func (b *block) next() Record {
+	r := b.encoded[b.offset:]
+	record := Record{Key: b.keep(r.key()), Data: r.body(), SequenceNumber: b.numbers.at(b.place), ArrivalTime: b.arrival}
+	b.offset, b.place = b.offset+r.end(), b.place+1
 	if count := r.headerCount(); count > 0 {
 		record.Headers, b.headers = b.headers[:count:count], b.headers[count:]
 		for i := range record.Headers {
@@ -73,5 +71,5 @@ func (b *block) next(record *Record) bool {
 	if len(record.Data) == 0 {
 		record.Data = nil // As in a record that is not in a block.
 	}
-	return true
+	return record
 }

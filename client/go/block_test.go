@@ -154,7 +154,7 @@ func TestABlockThatCannotBeDecompressedIsReadAgainAsRecords(t *testing.T) {
 			sendBatch(call, batchOf(blockOf(2, Message{Data: []byte("after a gap")})))
 		case !open.AcceptsBlocks && open.Shards[0].Position == positionOf(0):
 			records := []*pb.UnpackedRecord{{SequenceNumber: numberOf(1), Data: []byte("1")}}
-			sendBatch(call, &pb.ConsumeBatch{ShardId: "0", UserRecords: records, WantsProgress: true})
+			sendBatch(call, &pb.ConsumeBatch{ShardId: "0", UserRecords: records, WantsProgress: true, MillisBehindLatest: 7})
 			for {
 				request, err := call.Recv()
 				if err != nil || strings.Contains(request.String(), positionOf(1)) {
@@ -177,6 +177,9 @@ func TestABlockThatCannotBeDecompressedIsReadAgainAsRecords(t *testing.T) {
 		saved := subscriber.Positions()["0"]
 		if err != nil || string(record.Data) != fmt.Sprint(place) || saved != positionOf(place) {
 			t.Fatal(record, saved, err)
+		}
+		if lag := subscriber.Lag(); (lag == 7*time.Millisecond) != (place == 1) {
+			t.Error(place, lag)
 		}
 	}
 	if strings.Count(log.String(), "cannot decompress a block") != 1 {
@@ -203,7 +206,8 @@ func FuzzBlock(f *testing.F) {
 			return
 		}
 		var again []byte
-		for record := new(Record); block.next(record); {
+		for range message.RecordCount {
+			record := block.next()
 			again = appendRecord(again, &Message{Key: record.Key, Data: record.Data, Headers: record.Headers})
 		}
 		if !bytes.Equal(again, encoded) {

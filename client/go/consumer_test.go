@@ -28,6 +28,14 @@ func TestReadersEndAtATimeOrAtTheEnd(t *testing.T) {
 	s.equal(textsOf(s.read(s.stream, early)), "parent")
 	s.equal(s.drain(trireme.ConsumerOptions{ReaderOptions: early}), "parent")
 	s.equal(s.drain(trireme.ConsumerOptions{}), "child")
+
+	// Until OnRelease has succeeded, the parent is not finished.
+	var seen notes
+	failing := &trireme.ConsumerOptions{OnRelease: func(context.Context, string) error { return errBad }}
+	for range 2 {
+		s.expect(s.Consume(s.ctx, s.stream, "other", seen.handle, failing), errBad)
+	}
+	s.equal(seen.all(), "parent")
 }
 
 func TestFiltersRunOnTheNodeAndAreCounted(t *testing.T) {
@@ -136,6 +144,18 @@ func TestOnlyTheRecordThatKeepsFailingBecomesADeadLetter(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	s.equal(s.drain(trireme.ConsumerOptions{}))
+}
+
+func TestAManualCheckpointPassesADeadLetter(t *testing.T) {
+	s := newScene(t, 1, "1", "bad")
+	options := &trireme.ConsumerOptions{ReaderOptions: toEnd, ManualCheckpoints: true, DeadLetterStream: s.otherStream("-dead")}
+	s.expect(s.Consume(s.ctx, s.stream, "g", func(ctx context.Context, record trireme.Record) error {
+		if record.Key == "bad" {
+			return errBad
+		}
+		return trireme.LeaseOf(ctx).Mark(record)
+	}, options), nil)
+	s.equal(s.drain(*options))
 }
 
 func TestAFailureDuringTheShutdownIsNoDeadLetter(t *testing.T) {

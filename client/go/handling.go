@@ -80,7 +80,7 @@ func (l *Lease) deliver(records []Record) error {
 		var event Event
 		err := l.busy(l.reading, ends, func() error {
 			defer func(began time.Time) { event.Duration = time.Since(began) }(time.Now())
-			for ; len(records) > 0 && l.fence.allowsNext(); records = records[step:] {
+			for done := int32(1); len(records) > 0 && l.fence.allowsNext(); done++ {
 				if l.reading.Err() != nil {
 					return errInterrupted
 				}
@@ -88,11 +88,11 @@ func (l *Lease) deliver(records []Record) error {
 				for i := range step {
 					size += len(records[i].Data)
 				}
-				if err := l.handle(records[:step:step], &event.Counters); err != nil {
+				if err := l.handle(records[:step], &event.Counters); err != nil {
 					return err
 				}
-				l.done.Add(1)
-				event.Records, event.Bytes = event.Records+int64(step), event.Bytes+int64(size)
+				l.done.Store(done)
+				records, event.Records, event.Bytes = records[step:], event.Records+int64(step), event.Bytes+int64(size)
 			}
 			return nil
 		})
@@ -202,9 +202,12 @@ func (l *Lease) emit(record *Record, messages []Message, failure error, attempts
 		l.outputs = append(l.outputs, &outputs[i])
 	}
 	r.unsentBytes, r.pendingBytes, *count = r.unsentBytes+size, r.pendingBytes+size, *count+int64(len(outputs))
-	l.settle()
-	l.settled++
-	l.advance(record.Position())
+	if failure != nil { // It must not become lastRecord, because the user will not mark it.
+		l.settle()
+		l.settled++
+		l.advance(record.Position())
+	}
+	l.done.Add(1) // No report may have the outputs without their position.
 	return nil
 }
 

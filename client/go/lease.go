@@ -203,8 +203,10 @@ func (l *Lease) run() {
 	}
 	r.mu.Unlock()
 	if hasTurn && l.check(l.choosePosition()) {
-		l.check(l.read())
-		l.check(l.prepareRelease())
+		end, err := l.read()
+		if l.check(err); l.check(l.prepareRelease()) && end != nil {
+			l.pass(end)
+		}
 		<-l.reading.Done() // At the shard's end, the node ends the lease.
 	}
 	r.mu.Lock()
@@ -294,42 +296,55 @@ func (l *Lease) prepareRelease() error {
 	return err
 }
 
-// read returns nil at the shard's end.
-func (l *Lease) read() error {
-	r := l.reader
-	r.mu.Lock()
-	for l.reading.Err() == nil && !isEnd(l.position) {
-		if len(l.batches) == 0 {
-			r.mu.Unlock()
+// read returns the shard's last batch, if it gets that far, without passing its position.
+func (l *Lease) read() (*pb.ConsumeBatch, error) {
+	for l.reading.Err() == nil {
+		batch, after := l.takeBatch()
+		if batch == nil {
 			select {
 			case <-l.wake:
 			case <-l.reading.Done():
 			}
-			r.mu.Lock()
 			continue
 		}
-		batch, after := l.batches[0], l.position
-		l.batches[0], l.batches = nil, l.batches[1:]
-		r.mu.Unlock()
 		err := l.process(batch, after)
-		r.mu.Lock()
 		if bad, isBad := errors.AsType[*expansionError](err); isBad {
 			l.avoidBlocks(bad)
 		} else if err != nil {
-			r.mu.Unlock()
-			return err
-		} else if l.advance(batch.Position); batch.WantsProgress {
-			signal(r.wake)
+			return nil, err
+		} else if isEnd(batch.Position) {
+			return batch, nil
+		} else {
+			l.pass(batch)
 		}
 	}
-	r.mu.Unlock()
-	return nil
+	return nil, nil
+}
+
+func (l *Lease) takeBatch() (batch *pb.ConsumeBatch, after string) {
+	l.reader.mu.Lock()
+	defer l.reader.mu.Unlock()
+	if len(l.batches) > 0 {
+		batch, l.batches[0], l.batches = l.batches[0], nil, l.batches[1:]
+	}
+	return batch, l.position
+}
+
+func (l *Lease) pass(batch *pb.ConsumeBatch) {
+	l.reader.mu.Lock()
+	defer l.reader.mu.Unlock()
+	if l.advance(batch.Position); batch.WantsProgress {
+		signal(l.reader.wake)
+	}
 }
 
 // avoidBlocks lets the node decompress, in a new call unless this one already does.
 func (l *Lease) avoidBlocks(bad *expansionError) {
-	if r := l.reader; r.open.AcceptsBlocks {
-		l.warn("cannot decompress a block, so reading it again as single records", "error", bad.error)
+	l.warn("cannot decompress a block, so reading it again as single records", "error", bad.error)
+	r := l.reader
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.open.AcceptsBlocks {
 		l.batches, l.awaitsCall, r.avoidsBlocks = nil, true, true
 		r.endCall(nil)
 	}

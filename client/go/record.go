@@ -57,14 +57,14 @@ type unpacker struct {
 }
 
 // unpack yields the stored record or its members, and returns false once yield has.
-func (u *unpacker) unpack(record *Record, yield func(*Record) bool) bool {
+func (u *unpacker) unpack(record Record, yield func(Record) bool) bool {
 	record.ShardID = u.shardID
 	if hasMagic(record.Data, zstdMagic) {
-		record.Data = u.decompress(record)
+		record.Data = u.decompress(&record)
 	}
 	if hasMagic(record.Data, aggregateMagic) {
 		if aggregate := parseAggregate(record.Data); aggregate != nil {
-			return u.yieldMembers(*record, aggregate, yield)
+			return u.yieldMembers(record, aggregate, yield)
 		}
 	}
 	return yield(record)
@@ -74,7 +74,7 @@ func hasMagic(data []byte, magic string) bool {
 	return len(data) >= len(magic) && string(data[:len(magic)]) == magic
 }
 
-func (u *unpacker) yieldMembers(record Record, aggregate *pb.AggregatedRecord, yield func(*Record) bool) bool {
+func (u *unpacker) yieldMembers(record Record, aggregate *pb.AggregatedRecord, yield func(Record) bool) bool {
 	keys, members := aggregate.PartitionKeyTable, aggregate.Records
 	first, hasFirst := new(big.Int).SetString(u.hashKeys.GetStartingHashKey(), 10)
 	last, hasLast := new(big.Int).SetString(u.hashKeys.GetEndingHashKey(), 10)
@@ -96,7 +96,7 @@ func (u *unpacker) yieldMembers(record Record, aggregate *pb.AggregatedRecord, y
 				continue
 			}
 		}
-		if !yield(&record) {
+		if !yield(record) {
 			return false
 		}
 	}

@@ -39,7 +39,7 @@ func frameOf(content []byte, mark string) []byte {
 
 func unpacked(key string, data []byte) (all []string) {
 	u := unpacker{hashKeys: lowerHalf, warn: func(string, ...any) {}}
-	u.unpack(&Record{Key: key, Data: data}, func(record *Record) bool {
+	u.unpack(Record{Key: key, Data: data}, func(record Record) bool {
 		all = append(all, string(record.Data))
 		return true
 	})

@@ -70,7 +70,7 @@ func (r *reader) restate() (resent []*pb.ConsumeRequest) {
 func (r *reader) report(isRegular bool) *pb.ConsumeRequest {
 	request := r.numbered(&pb.ConsumeProgress{Leave: r.isLeaving})
 	progress, isFirst := request.GetProgress(), r.number == r.restatedAt
-	progress.Commit, r.wantsCommit = r.wantsCommit || isFirst, false
+	progress.Commit, r.wantsCommit = r.wantsCommit || isFirst || r.unsentBytes > 0, false
 	sent := sentOutputs{number: r.number, bytes: r.unsentBytes}
 	for _, l := range r.leases {
 		if l.settle(); l.isChoosing || !(l.hasChanged || isFirst || isRegular && l.isBusy) {

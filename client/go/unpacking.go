@@ -50,14 +50,14 @@ func (u *unpacker) unpackBatch(batch *pb.ConsumeBatch, after string, deliver fun
 		list, size = nil, 0
 		return err == nil
 	}
-	bad := u.yieldAll(batch, func(record *Record) bool {
+	bad := u.yieldAll(batch, func(record Record) bool {
 		if after != "" && record.Position() <= after {
 			return true
 		}
 		if list == nil {
 			list, after = slices.Grow(*spareLists.Get().(*[]Record), min(max(expected, 0), readBatchLength)), ""
 		}
-		list, size = append(list, *record), size+len(record.Data)
+		list, size = append(list, record), size+len(record.Data)
 		return len(list) < readBatchLength && size < readBatchBytes || flush()
 	})
 	if !flush() { // The records before a bad block are good.
@@ -67,17 +67,16 @@ func (u *unpacker) unpackBatch(batch *pb.ConsumeBatch, after string, deliver fun
 }
 
 // yieldAll expands one block at a time, and returns the error of a bad one.
-func (u *unpacker) yieldAll(batch *pb.ConsumeBatch, yield func(*Record) bool) error {
-	var record Record
+func (u *unpacker) yieldAll(batch *pb.ConsumeBatch, yield func(Record) bool) error {
 	for _, r := range batch.UserRecords {
-		record = recordOf(r.PartitionKey, r.Data, r.SequenceNumber, r.ApproximateArrivalTimestamp, r.Headers)
-		if record.ShardID, record.SubSequenceNumber = u.shardID, r.GetSubSequenceNumber(); !yield(&record) {
+		record := recordOf(r.PartitionKey, r.Data, r.SequenceNumber, r.ApproximateArrivalTimestamp, r.Headers)
+		if record.ShardID, record.SubSequenceNumber = u.shardID, r.GetSubSequenceNumber(); !yield(record) {
 			return nil
 		}
 	}
 	for _, r := range batch.Records {
-		record = recordOf(r.PartitionKey, r.Data, r.SequenceNumber, r.ApproximateArrivalTimestamp, r.Headers)
-		if !u.unpack(&record, yield) {
+		record := recordOf(r.PartitionKey, r.Data, r.SequenceNumber, r.ApproximateArrivalTimestamp, r.Headers)
+		if !u.unpack(record, yield) {
 			return nil
 		}
 	}
@@ -93,8 +92,8 @@ func (u *unpacker) yieldAll(batch *pb.ConsumeBatch, yield func(*Record) bool) er
 		if err != nil {
 			return corrupt(err)
 		}
-		for block.next(&record) {
-			if !u.unpack(&record, yield) {
+		for range message.RecordCount {
+			if !u.unpack(block.next(), yield) {
 				return nil
 			}
 		}
