@@ -37,7 +37,7 @@ class ConsumeCall : public ExchangeReactor, public ConsumeSink {
 
   // ServerBidiReactor
   void OnReadDone(bool ok) override {
-    if (!ok) return session()->Stop(absl::OkStatus());
+    if (!ok) return session()->OnRequestsEnd();
     auto request = std::make_shared<v1::ConsumeRequest>();
     absl::Status parsed = ParseMessage(request_, request.get());
     request_.Clear();

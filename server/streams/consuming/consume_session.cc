@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "server/base/api/feature_gate.h"
 #include "server/base/api/timers.h"
+#include "server/base/limits/admission.h"
 #include "server/streams/consuming/group_member.h"
 #include "server/streams/consuming/stream_follower.h"
 #include "storage/base/errors.h"
@@ -21,6 +22,8 @@ constexpr absl::Duration kClientSilenceMax = absl::Seconds(30);
 constexpr absl::Duration kLastWriteMax = absl::Seconds(2);
 // A few for each shard of the largest stream.
 constexpr size_t kWaitingResponsesMax = 100'000;
+// What an output takes in memory, apart from its own bytes.
+constexpr uint64_t kOutputOverheadBytes = 400;
 constexpr int64_t kWindowBytesMin = 64 << 10;
 constexpr int64_t kWindowBytesMax = 256 << 20;
 constexpr int64_t kCheckpointIntervalMsMax = 3'600'000;
@@ -84,6 +87,15 @@ absl::Status CheckOpen(const v1::ConsumeOpen& open) {
   return absl::OkStatus();
 }
 
+// 0 if the message has no outputs.
+uint64_t MemoryOfOutputs(const v1::ConsumeProgress& progress) {
+  uint64_t count = 0;
+  for (const v1::ShardProgress& shard : progress.shards())
+    count += static_cast<uint64_t>(shard.outputs_size());
+  return count == 0 ? 0
+                    : progress.ByteSizeLong() + (count * kOutputOverheadBytes);
+}
+
 // A relay should fail when it starts, and not at its first output.
 Task<absl::Status> CheckOutputStreams(ConsumeScope* scope) {
   const ConsumeParts& parts = scope->parts();
@@ -96,6 +108,12 @@ Task<absl::Status> CheckOutputStreams(ConsumeScope* scope) {
     CO_ASSIGN_OR_RETURN(const StreamPtr stream,
                         co_await scope->Wait(parts.router->FindFresh(
                             absl::string_view(*name), scope->Context())));
+    // Until then, an earlier call of the worker could still store its plans.
+    if (!parts.gate->HasReached(kConsumeFormatLevel)) {
+      co_return absl::UnavailableError(
+          "cannot write outputs exactly once yet: the cluster is enabling the "
+          "features of this release; retry");
+    }
     if (stream->distribution != RecordDistribution::kUserPartitionKey) {
       co_return InvalidOpen(absl::StrCat(
           "cannot write to stream '", *name,
@@ -142,6 +160,13 @@ void ConsumeSession::OnRequest(ConsumeRequestPtr request) {
   });
 }
 
+void ConsumeSession::OnRequestsEnd() {
+  Post([this] {
+    // After `leave`, the status must say whether the checkpoints are stored.
+    if (!is_leaving_) End(absl::OkStatus());
+  });
+}
+
 void ConsumeSession::OnWritten(bool ok) {
   Post([this, ok] {
     is_writing_ = false;
@@ -176,7 +201,35 @@ absl::Status ConsumeSession::HandleRequest(const ConsumeRequestPtr& request) {
         "`progress`");
   }
   const v1::ConsumeProgress& progress = request->progress();
+  // Otherwise `committed` could cover outputs that are not written.
+  if (progress.number() <= progress_number_) {
+    return InvalidOpen(absl::StrCat("progress.number is ", progress.number(),
+                                    "; it must be greater than ",
+                                    progress_number_));
+  }
+  progress_number_ = progress.number();
   feeds_->OnReceived(progress.received());
+  waiting_ = request;
+  return TakeProgress();
+}
+
+absl::Status ConsumeSession::TakeProgress() {
+  const v1::ConsumeProgress& progress = waiting_->progress();
+  if (const uint64_t bytes = MemoryOfOutputs(progress); bytes > 0) {
+    absl::StatusOr<Ticket> ticket =
+        parts_.admission->Admit(scope_->open().stream_name(), bytes);
+    // The earlier outputs free their memory once they are written. If the call
+    // ended now, the next one would get the same messages and end too.
+    if (!ticket.ok()) {
+      return scope_->Now() - heard_at_ < kConsumeStepTimeout ? absl::OkStatus()
+                                                             : ticket.status();
+    }
+    const auto owner = std::make_shared<std::pair<ConsumeRequestPtr, Ticket>>(
+        waiting_, *std::move(ticket));
+    waiting_ = ConsumeRequestPtr(owner, owner->first.get());
+  }
+  const ConsumeRequestPtr request = std::exchange(waiting_, nullptr);
+  is_leaving_ |= progress.leave();
   RETURN_IF_ERROR(source_->OnProgress(request));
   if (progress.check_caught_up()) {
     probe_number_ = progress.number();
@@ -261,6 +314,7 @@ void ConsumeSession::Advance() {
   if (sink_ == nullptr || scope_ == nullptr) return;
   if (is_open_ && !scope_->has_ended()) {
     absl::Status trouble = feeds_->Trouble();
+    if (trouble.ok() && waiting_ != nullptr) trouble = TakeProgress();
     if (!trouble.ok()) End(std::move(trouble));
     if (scope_->response_count() > kWaitingResponsesMax)
       End(absl::UnavailableError("the client does not read its messages"));

@@ -25,7 +25,7 @@ namespace trireme {
 class ConsumeSink {
  public:
   virtual ~ConsumeSink() = default;
-  // Each is answered, by OnRequest and OnWritten, before it is called again.
+  // The session gets a result for each of these two before it calls it again.
   virtual void Read() = 0;
   // `records` belong to the response's batch.
   virtual void Write(v1::ConsumeResponse response, RecordRun records) = 0;
@@ -44,6 +44,8 @@ class ConsumeSession : public std::enable_shared_from_this<ConsumeSession> {
 
   void Begin();
   void OnRequest(ConsumeRequestPtr request);
+  // The client has closed its side of the call.
+  void OnRequestsEnd();
   void OnWritten(bool ok);
   // Ends the call with `status`.
   void Stop(absl::Status status);
@@ -51,6 +53,8 @@ class ConsumeSession : public std::enable_shared_from_this<ConsumeSession> {
  private:
   void Post(absl::AnyInvocable<void()> job);
   absl::Status HandleRequest(const ConsumeRequestPtr& request);
+  // Handles `waiting_`, unless the node has no memory for its outputs yet.
+  absl::Status TakeProgress();
   Task<absl::Status> Open(int64_t clock_ms);
   Task<absl::Status> Probe();
   void Tick();
@@ -72,7 +76,11 @@ class ConsumeSession : public std::enable_shared_from_this<ConsumeSession> {
   std::shared_ptr<ShardSource> source_;
   std::optional<ReadGoal> end_goal_;
   std::optional<ReadGoal> probe_goal_;
+  // The client's newest message, until it is handled. No other is read before.
+  ConsumeRequestPtr waiting_;
+  uint64_t progress_number_ = 0;
   uint64_t probe_number_ = 0;  // Of the newest question.
+  bool is_leaving_ = false;
   bool is_probing_ = false;
   bool is_open_ = false;
   bool is_writing_ = false;

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "server/base/limits/admission.h"
 #include "server/streams/consumers/consumer_group_operations.h"
 #include "server/streams/consuming/position_text.h"
 #include "server/streams/consuming/worker_join.h"
@@ -20,8 +19,6 @@ constexpr int kHeartbeatsPerLease = 5;
 constexpr absl::Duration kHeartbeatPeriodMax = absl::Seconds(2);
 constexpr absl::Duration kHeartbeatTimeoutMin = absl::Seconds(1);
 constexpr absl::Duration kHurryAfterJoin = absl::Seconds(2);
-// What an output takes in memory, apart from its own bytes.
-constexpr uint64_t kOutputOverheadBytes = 400;
 constexpr absl::string_view kLeaseIsGone =
     "this worker no longer holds the lease";
 
@@ -81,6 +78,7 @@ Task<absl::Status> GroupMember::Open(int64_t clock_ms) {
   }
   CO_RETURN_IF_ERROR(co_await FindOrJoin(member_.get()));
   if (scope_.has_ended()) co_return absl::OkStatus();
+  stalls_.Resume(StoredStall(*member_));
   AddWorker(*member_, &scope_.TellOpened(member_->settings));
   member_->hurries_until = scope_.Now() + kHurryAfterJoin;
   co_return co_await SendHeartbeat(/*is_first=*/true);
@@ -90,10 +88,6 @@ Task<absl::Status> GroupMember::Open(int64_t clock_ms) {
 
 absl::Status GroupMember::OnProgress(const ConsumeRequestPtr& request) {
   const v1::ConsumeProgress& progress = request->progress();
-  if (progress.number() == 0) {
-    return MakeError(ErrorReason::kInvalidArgument,
-                     "progress.number is 0; it must be at least 1");
-  }
   clock_ms_ = request->clock_ms();
   heard_at_ = scope_.Now();
   member_->RefreshStream();
@@ -126,8 +120,11 @@ absl::Status GroupMember::OnReport(const v1::ShardProgress& report,
   ASSIGN_OR_RETURN(
       const LeasePosition position,
       ParsePositionText(report.position(), stream, *shard, account));
-  ASSIGN_OR_RETURN(lease->manual, ParsePositionText(report.checkpoint(), stream,
-                                                    *shard, account));
+  ASSIGN_OR_RETURN(
+      const LeasePosition manual,
+      ParsePositionText(report.checkpoint(), stream, *shard, account));
+  // A report without a checkpoint does not withdraw the previous one.
+  lease->manual = std::max(lease->manual, manual, IsBefore);
   if (std::exchange(lease->awaits_start, false)) {
     if (!report.position().empty()) lease->processed = position;
     if (!lease->is_revoked)
@@ -135,9 +132,10 @@ absl::Status GroupMember::OnReport(const v1::ShardProgress& report,
                            lease->skips);
   }
   if (!report.outputs().empty()) {
-    RETURN_IF_ERROR(AddOutputs({&report, request, request->progress().number(),
-                                lease->processed, position},
-                               *shard, *lease));
+    RETURN_IF_ERROR(
+        lease->outputs.Add({&report, request, request->progress().number(),
+                            lease->processed, position},
+                           stream, *shard, scope_));
   }
   if (IsBefore(lease->processed, position)) {
     lease->processed = position;
@@ -150,20 +148,6 @@ absl::Status GroupMember::OnReport(const v1::ShardProgress& report,
                                                        : position.at_end();
   *is_urgent |= ends || report.release() || !report.outputs().empty();
   return absl::OkStatus();
-}
-
-absl::Status GroupMember::AddOutputs(LeaseOutputs::Report report,
-                                     const Shard& shard, MemberLease& lease) {
-  const uint64_t bytes =
-      report.message->ByteSizeLong() +
-      kOutputOverheadBytes *
-          static_cast<uint64_t>(report.message->outputs_size());
-  ASSIGN_OR_RETURN(Ticket ticket, scope_.parts().admission->Admit(
-                                      member_->stream->name, bytes));
-  report.owner =
-      std::make_shared<std::pair<std::shared_ptr<const void>, Ticket>>(
-          std::move(report.owner), std::move(ticket));
-  return lease.outputs.Add(report, *member_->stream, shard, scope_);
 }
 
 // --- heartbeats ---
@@ -211,7 +195,7 @@ Task<absl::Status> GroupMember::SendHeartbeat(bool is_first) {
       absl::Milliseconds(member_->settings.lease_ms);
   const StallWatch::Stalls stalls = stalls_.Check(member_->feeds->OldestHeld());
   // The cluster would otherwise give a released lease straight back.
-  if (!stalls.timed_out.empty()) declines_until_ = heartbeat_at_ + duration;
+  if (!stalls.timed_out.empty()) declines_until_ = heartbeat_at_ + 2 * duration;
 
   HeartbeatRequest request{member_->worker, scope_.open().worker_id()};
   request.draining = is_draining_ || heartbeat_at_ < declines_until_;
@@ -232,7 +216,7 @@ Task<absl::Status> GroupMember::SendHeartbeat(bool is_first) {
   is_in_heartbeat_ = false;
   // It may have left the group meanwhile.
   if (commits_->is_leaving()) co_return absl::OkStatus();
-  if (!answer.ok()) co_return Membership::ErrorOfCommand(answer.status());
+  if (!answer.ok()) co_return ErrorOfHeartbeat(*member_, answer.status());
   if (scope_.has_ended()) co_return absl::OkStatus();
   CO_RETURN_IF_ERROR(Apply(*answer, clock_ms));
   Evict(stalls.timed_out);
@@ -247,7 +231,8 @@ absl::Status GroupMember::Apply(const WorkerLeases& answer, int64_t clock_ms) {
     const Lease& lease = *found.lease;
     marks_.emplace_back(found.shard->index, lease.counter,
                         lease.next_owner != 0);
-    counters[found.shard->index] = lease.counter;
+    if (member_->stream->FindShard(found.shard->index) != nullptr)
+      counters[found.shard->index] = lease.counter;
   }
   std::vector<ShardIndex> lost;
   for (const auto& [shard, lease] : member_->leases) {
@@ -276,12 +261,24 @@ absl::Status GroupMember::Apply(const WorkerLeases& answer, int64_t clock_ms) {
     member_->feeds->Close(shard->index);
     v1::ShardRevoked& revoked = *scope_.Tell().mutable_revoked();
     revoked.set_shard_id(ShardIdToString(shard->index));
-    revoked.set_deadline_ms(LaterMs(clock_ms, member_->settings.hand_off_ms));
+    revoked.set_deadline_ms(HandOffDeadline(clock_ms));
   }
   resumed_.clear();
+  confirmed_clock_ms_ = clock_ms;
   scope_.Confirm().set_valid_until_ms(
       LaterMs(clock_ms, member_->settings.lease_ms));
   return absl::OkStatus();
+}
+
+// The cluster moves the lease by force one lease duration after the hand-off's
+// timeout. The hand-off began after this call's previous heartbeat, but a new
+// call cannot tell how long ago that was.
+int64_t GroupMember::HandOffDeadline(int64_t clock_ms) const {
+  if (!confirmed_clock_ms_.has_value()) return clock_ms;
+  const ConsumerGroupSettings& settings = member_->settings;
+  return LaterMs(
+      std::min(clock_ms, LaterMs(*confirmed_clock_ms_, settings.lease_ms)),
+      settings.hand_off_ms);
 }
 
 absl::Status GroupMember::AddLease(const Shard& shard, const Lease& granted) {
@@ -330,16 +327,27 @@ absl::Status GroupMember::AddLease(const Shard& shard, const Lease& granted) {
 }
 
 void GroupMember::Evict(const std::vector<ShardIndex>& shards) {
+  const absl::Duration now = scope_.Now();
   for (const ShardIndex shard : shards) {
     const auto found = member_->leases.find(shard);
-    if (found == member_->leases.end() || found->second.is_released) continue;
-    found->second.is_released = true;
+    if (found == member_->leases.end() || found->second.is_released ||
+        found->second.is_reported_lost)
+      continue;
+    // The program may wake up before the message arrives, if it ever does. So
+    // the lease stays until every earlier confirmation has lapsed.
+    found->second.releases_at =
+        now + absl::Milliseconds(member_->settings.lease_ms);
     member_->ReportLost(
         shard, absl::StrCat("no record has been processed for ",
                             absl::FormatDuration(stalls_.timeout()),
                             "; releasing the shard to another worker"));
-    commits_->CommitNow();
   }
+  bool releases = false;
+  for (auto& [shard, lease] : member_->leases) {
+    if (now >= lease.releases_at)
+      releases |= !std::exchange(lease.is_released, true);
+  }
+  if (releases) commits_->CommitNow();
 }
 
 // --- catching up ---
@@ -347,7 +355,9 @@ void GroupMember::Evict(const std::vector<ShardIndex>& shards) {
 bool GroupMember::HasReached(ReadGoal& goal) {
   for (const auto& [shard, lease] : member_->leases) {
     const auto tip = goal.tips.find(shard);
-    if (tip != goal.tips.end() &&
+    if (tip == goal.tips.end()) continue;
+    // The children of a finished shard get leases only once its end is stored.
+    if (lease.processed.at_end() ||
         !member_->feeds->HasProcessed(shard, tip->second))
       return false;
   }
@@ -368,7 +378,9 @@ bool GroupMember::HasReached(ReadGoal& goal) {
       const auto tip = goal.tips.find(shard);
       if (tip == goal.tips.end() || lease.checkpoint.at_end()) return true;
       if (lease.owner == self) return member_->leases.contains(shard);
-      return !HasUnread(lease.checkpoint, tip->second) ||
+      // A program's own position may be before the checkpoint.
+      return (!scope_.open().chooses_positions() &&
+              !HasUnread(lease.checkpoint, tip->second)) ||
              (lease.next_owner != self &&
               IsAlive(lease.owner, group, *goal.heartbeats));
     });

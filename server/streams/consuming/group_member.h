@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <tuple>
 #include <vector>
 
@@ -39,15 +40,16 @@ class GroupMember : public ShardSource,
   // Sets `is_urgent` if the report should be stored now.
   absl::Status OnReport(const v1::ShardProgress& report,
                         const ConsumeRequestPtr& request, bool* is_urgent);
-  absl::Status AddOutputs(LeaseOutputs::Report report, const Shard& shard,
-                          MemberLease& lease);
 
   // Whether this node's replica of the lease table has news for the worker.
   bool HaveLeasesChanged() const;
   void MaybeSendHeartbeat(bool has_news);
   Task<absl::Status> SendHeartbeat(bool is_first);
   absl::Status Apply(const WorkerLeases& answer, int64_t clock_ms);
-  absl::Status AddLease(const Shard& shard, const Lease& lease);
+  absl::Status AddLease(const Shard& shard, const Lease& granted);
+  // Until when the client may process a shard that a heartbeat has just shown
+  // to be revoked.
+  int64_t HandOffDeadline(int64_t clock_ms) const;
   void Evict(const std::vector<ShardIndex>& shards);
 
   // Set at construction.
@@ -60,6 +62,8 @@ class GroupMember : public ShardSource,
   std::map<ShardIndex, const v1::ShardProgress*> resumed_;
   LeaseMarks marks_;      // Of the last heartbeat.
   int64_t clock_ms_ = 0;  // Of the client's last message.
+  // The same of the last heartbeat that had a response.
+  std::optional<int64_t> confirmed_clock_ms_;
   absl::Duration heard_at_;
   absl::Duration heartbeat_at_;
   // After a stall, the worker takes no shards until then.

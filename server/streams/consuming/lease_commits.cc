@@ -153,7 +153,8 @@ void LeaseCommits::AddEntries(const Shard& shard, MemberLease& lease,
     lease.is_ending |= position.at_end();
   }
   if (!advances && !has_new_plan) return;
-  if (auto plan = lease.outputs.PlanAfter(written)) {
+  if (auto plan = lease.outputs.PlanAfter(
+          std::max(position, lease.stored, IsBefore), written)) {
     entries->push_back(
         {shard.index, lease.counter, plan->through, std::move(plan->state)});
   }

@@ -17,6 +17,8 @@ namespace trireme {
 namespace {
 
 constexpr size_t kInheritedOutputsMax = 1U << 20U;
+// Half of what a pending state may have.
+constexpr size_t kRelayPlanBytesMax = 32U << 10U;
 constexpr size_t kDeadLetterErrorBytesMax = 1024;
 constexpr absl::string_view kDeadLetterPrefix = "trireme-dead-letter-";
 
@@ -119,9 +121,9 @@ absl::Status LeaseOutputs::Inherit(const v1::RelayPlan& plan) {
 
 absl::Status LeaseOutputs::Add(const Report& report, const Stream& stream,
                                const Shard& shard, const ConsumeScope& scope) {
-  if (queue_.empty()) written_ = report.after;
   InputParser parser(stream, shard, scope.account());
   LeasePosition last;
+  LeasePosition after = report.after;
   std::array<uint64_t, 2> counts = {};  // Of `last`, to each stream.
   for (const v1::Output& output : report.message->outputs()) {
     if (StreamOfOutput(output, scope.open()).empty())
@@ -132,11 +134,14 @@ absl::Status LeaseOutputs::Add(const Report& report, const Stream& stream,
                            "outputs must be in the order of their inputs, and "
                            "come with a position that covers those");
     }
-    if (input != std::exchange(last, input)) counts = {};
+    if (input != last) {
+      after = std::max(after, std::exchange(last, input), IsBefore);
+      counts = {};
+    }
     const uint64_t index = counts[output.has_error() ? 1 : 0]++;
     if (!IsBefore(report.after, input)) continue;
     queue_.push_back(
-        {&output, input, index, report.progress_number, report.owner});
+        {&output, input, after, index, report.progress_number, report.owner});
   }
   return absl::OkStatus();
 }
@@ -214,19 +219,25 @@ void LeaseOutputs::AddPlanned(const Lane& lane, const ConsumeScope& scope) {
 }
 
 void LeaseOutputs::OnRoundWritten() {
-  for (; in_round_ > 0; --in_round_) {
-    const LeasePosition input = queue_.front().input;
-    queue_.pop_front();
-    if (queue_.empty() || queue_.front().input != input) written_ = input;
-  }
+  for (; in_round_ > 0; --in_round_) queue_.pop_front();
 }
 
 std::optional<LeaseOutputs::StoredPlan> LeaseOutputs::PlanAfter(
-    const LeasePosition& written) {
-  std::erase_if(planned_, [&written](const Planned& planned) {
-    return HasPassed(written, PositionAfter(planned.last.counter, 0,
-                                            planned.last.sub_sequence));
-  });
+    const LeasePosition& checkpoint, const LeasePosition& written) {
+  size_t bytes = 0;
+  for (const Planned& planned : planned_)
+    bytes += planned.message.ByteSizeLong();
+  std::vector<Planned> kept;
+  for (Planned& planned : planned_) {
+    const LeasePosition last =
+        PositionAfter(planned.last.counter, 0, planned.last.sub_sequence);
+    if (HasPassed(bytes > kRelayPlanBytesMax ? written : checkpoint, last)) {
+      bytes -= planned.message.ByteSizeLong();
+    } else {
+      kept.push_back(std::move(planned));
+    }
+  }
+  planned_ = std::move(kept);
   if (planned_.empty()) return std::nullopt;
   v1::RelayPlan plan;
   Counter last = 0;

@@ -44,7 +44,7 @@ class LeaseOutputs {
   // Up to where all outputs are written, if `processed` is the client's
   // position.
   const LeasePosition& Written(const LeasePosition& processed) const {
-    return queue_.empty() ? processed : written_;
+    return queue_.empty() ? processed : queue_.front().after;
   }
 
   // Adds its next outputs to the round and to the plan. Returns whether the
@@ -57,14 +57,18 @@ class LeaseOutputs {
     LeasePosition through;  // After the last input in it.
     std::string state;
   };
-  // Forgets the outputs up to `written`. Nothing if none are left.
-  std::optional<StoredPlan> PlanAfter(const LeasePosition& written);
+  // Forgets the outputs up to `checkpoint`. Nothing if none are left. If a
+  // manual checkpoint is far behind, it also forgets the oldest up to
+  // `written`.
+  std::optional<StoredPlan> PlanAfter(const LeasePosition& checkpoint,
+                                      const LeasePosition& written);
 
  private:
   struct Queued {
     const v1::Output* output = nullptr;
     LeasePosition input;
-    uint64_t index = 0;  // See OutputSource.
+    LeasePosition after;  // The inputs up to here have only earlier outputs.
+    uint64_t index = 0;   // See OutputSource.
     uint64_t progress_number = 0;
     std::shared_ptr<const void> owner;
   };
@@ -82,8 +86,7 @@ class LeaseOutputs {
   void AddPlanned(const Lane& lane, const ConsumeScope& scope);
 
   std::deque<Queued> queue_;
-  size_t in_round_ = 0;    // At the front of the queue.
-  LeasePosition written_;  // While the queue is not empty.
+  size_t in_round_ = 0;  // At the front of the queue.
   std::vector<Planned> planned_;
 };
 

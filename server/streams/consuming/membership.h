@@ -49,6 +49,8 @@ struct MemberLease {
   // A command to end or release it is in flight, so a heartbeat may lack it.
   bool is_ending = false;
   bool is_reported_lost = false;
+  // After a stall, the node releases it then, unless the client does so first.
+  absl::Duration releases_at = absl::InfiniteDuration();
 };
 
 struct Membership {

@@ -113,8 +113,10 @@ absl::StatusOr<LeasePosition> ParsePositionText(absl::string_view text,
   if (absl::ConsumePrefix(&rest, kTimePrefix) ||
       absl::ConsumePrefix(&rest, kTimePrefix.substr(1))) {
     LeasePosition position{LeasePositionKind::kAtTimestamp};
-    if (absl::SimpleAtoi(rest, &position.timestamp_ms)) return position;
-    return MalformedPosition(text, shard);
+    if (!absl::SimpleAtoi(rest, &position.timestamp_ms))
+      return MalformedPosition(text, shard);
+    position.timestamp_ms = std::max<int64_t>(0, position.timestamp_ms);
+    return position;
   }
   const std::pair<absl::string_view, absl::string_view> parts =
       absl::StrSplit(rest, absl::MaxSplits('/', 1));

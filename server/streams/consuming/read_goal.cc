@@ -13,6 +13,18 @@ namespace {
 constexpr absl::Duration kGoalRetry = absl::Milliseconds(20);
 constexpr absl::Duration kUntilCheckPeriod = absl::Seconds(1);
 
+// The position after an open shard's newest record. While its newest log is
+// empty, `state.next` can be higher, and falls when an empty extent is removed.
+// A reader would then never reach it.
+Counter TipOfRecords(const ShardLogs& logs, StreamId stream, const Shard& shard,
+                     const ShardState& state) {
+  const Extent newest = shard.NewestExtent();
+  // A move below format level 4 has left no link.
+  if (newest.link == 0 && state.last_arrival_ms != 0) return state.next;
+  const ShardState log = logs.StateOf({newest.group, {stream, newest.log}});
+  return log.last_arrival_ms == 0 ? newest.link : state.next;
+}
+
 // Sets `unsettled` to an open shard that is being moved or closed.
 ReadGoal GoalOf(const ShardLogs& logs, const Stream& stream,
                 const Shard** unsettled) {
@@ -22,8 +34,9 @@ ReadGoal GoalOf(const ShardLogs& logs, const Stream& stream,
     const bool is_open = !shard.end.has_value();
     if (is_open && (stream.restoring || !state.exists || state.end.has_value()))
       *unsettled = &shard;
-    goal.tips[shard.index] =
-        is_open ? state.next : std::numeric_limits<Counter>::max();
+    goal.tips[shard.index] = is_open
+                                 ? TipOfRecords(logs, stream.id, shard, state)
+                                 : std::numeric_limits<Counter>::max();
     goal.newest_arrival_ms =
         std::max(goal.newest_arrival_ms, state.last_arrival_ms);
   }

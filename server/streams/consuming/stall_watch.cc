@@ -1,6 +1,7 @@
 #include "server/streams/consuming/stall_watch.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 
@@ -26,32 +27,49 @@ StallWatch::StallWatch(ConsumeScope* scope)
                                             kStallWarning))),
       active_at_(scope->Now()) {}
 
+void StallWatch::Resume(absl::Duration stalled) {
+  if (stalled == absl::ZeroDuration()) return;
+  active_at_ = scope_.Now() - stalled;
+  resumes_until_ = scope_.Now() + kConsumeStepTimeout;
+}
+
 void StallWatch::OnReport(ShardIndex shard,
                           std::optional<absl::Duration> stalled) {
   if (stalled.has_value()) OnAdvance();
-  if (stalled >= warning_) return Note(shard, *stalled);
-  stalls_.erase(shard);
+  if (stalled >= warning_) return Note(shard, *stalled, /*is_reported=*/true);
+  const auto stall = stalls_.find(shard);
+  if (stall != stalls_.end() && stall->second.is_reported) stalls_.erase(stall);
 }
 
-void StallWatch::Note(ShardIndex shard, absl::Duration length) {
+void StallWatch::OnAdvance() {
+  const absl::Duration now = scope_.Now();
+  if (now - std::exchange(active_at_, now) < warning_) return;
+  std::erase_if(stalls_,
+                [](const auto& entry) { return !entry.second.is_reported; });
+}
+
+void StallWatch::Note(ShardIndex shard, absl::Duration length,
+                      bool is_reported) {
   Stall& stall = stalls_[shard];
+  stall.is_reported = is_reported;
   stall.length = length;
   stall.noted_at = scope_.Now();
   if (length < 2 * stall.warned_of) return;
   stall.warned_of = length;
+  const absl::Duration unit =
+      absl::Milliseconds(length < absl::Seconds(1) ? 1 : 1000);
   scope_.TellStalled(
-      shard,
-      absl::StrCat("no record has been processed for ",
-                   absl::FormatDuration(absl::Trunc(length, absl::Seconds(1))),
-                   ", although some are waiting"));
+      shard, absl::StrCat("no record has been processed for ",
+                          absl::FormatDuration(absl::Trunc(length, unit)),
+                          ", although some are waiting"));
 }
 
 StallWatch::Stalls StallWatch::Check(std::optional<ShardIndex> oldest_held) {
   const absl::Duration now = scope_.Now();
   if (!oldest_held.has_value()) {
-    active_at_ = now;
+    if (now >= resumes_until_) active_at_ = now;
   } else if (now - active_at_ >= warning_) {
-    Note(*oldest_held, now - active_at_);
+    Note(*oldest_held, now - active_at_, /*is_reported=*/false);
   }
   std::erase_if(stalls_, [&](const auto& entry) {
     return now - entry.second.noted_at >

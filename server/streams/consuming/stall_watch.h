@@ -22,8 +22,10 @@ class StallWatch {
   // `scope` must outlive it.
   explicit StallWatch(ConsumeScope* scope);
 
+  // The worker was stalled for so long when its earlier call ended.
+  void Resume(absl::Duration stalled);
   void OnReport(ShardIndex shard, std::optional<absl::Duration> stalled);
-  void OnAdvance() { active_at_ = scope_.Now(); }
+  void OnAdvance();
 
   struct Stalls {
     WorkerStall longest;  // If it has lasted long enough to be reported.
@@ -40,9 +42,10 @@ class StallWatch {
     absl::Duration length;
     absl::Duration noted_at;
     absl::Duration warned_of;
+    bool is_reported = false;  // By the client.
   };
 
-  void Note(ShardIndex shard, absl::Duration length);
+  void Note(ShardIndex shard, absl::Duration length, bool is_reported);
 
   // Set at construction.
   ConsumeScope& scope_;
@@ -51,6 +54,8 @@ class StallWatch {
 
   std::map<ShardIndex, Stall> stalls_;
   absl::Duration active_at_;
+  // Until then, a worker without records may be waiting for its first batches.
+  absl::Duration resumes_until_ = -absl::InfiniteDuration();
 };
 
 }  // namespace trireme

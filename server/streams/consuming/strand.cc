@@ -8,18 +8,26 @@ void Strand::Post(Job job) {
     jobs_.push_back(std::move(job));
     if (std::exchange(is_running_, true)) return;
   }
+  Run();
+}
+
+void Strand::Run() {
+  constexpr int kSeriesMax = 16;
   // A job may release the last other reference.
   const std::shared_ptr<Strand> self = shared_from_this();
-  for (std::deque<Job> jobs;; jobs.clear()) {
+  for (int series = 0;; ++series) {
+    std::deque<Job> jobs;
     {
       const absl::MutexLock lock(&mu_);
-      jobs.swap(jobs_);
-      is_running_ = !jobs.empty();
+      is_running_ = !jobs_.empty();
       if (!is_running_) return;
+      if (series == kSeriesMax) break;
+      jobs.swap(jobs_);
     }
     for (Job& next : jobs) next();
     after_jobs_();
   }
+  pool_->Schedule([self] { self->Run(); });
 }
 
 void Strand::PostFromPool(Job job) {

@@ -1,5 +1,6 @@
 // Strand runs jobs one after another without a thread of its own: the thread
-// that posts a job runs it, unless another thread is already running some.
+// that posts a job runs it, unless another thread is already running some. A
+// pool takes over if jobs keep coming, so that no poster is held up for long.
 //
 // Shared by the parts of one Consume call; thread-safe.
 #ifndef TRIREME_SERVER_STREAMS_CONSUMING_STRAND_H_
@@ -31,6 +32,8 @@ class Strand : public std::enable_shared_from_this<Strand> {
   Task<> Enter();
 
  private:
+  void Run();
+
   // Set at construction.
   WorkPool* const pool_;
   Job after_jobs_;

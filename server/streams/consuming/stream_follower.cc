@@ -75,11 +75,25 @@ Task<absl::Status> StreamFollower::Resume() {
   Router& router = *scope_->parts().router;
   const absl::string_view name = scope_->open().stream_name();
   stream_ = router.FindHere(name);
-  if (stream_ != nullptr && ParseSaved().ok() && missing_.empty())
+  if (stream_ != nullptr && ParseSaved().ok() && missing_.empty() &&
+      !HasUnknownParent())
     co_return absl::OkStatus();
   CO_ASSIGN_OR_RETURN(stream_, co_await scope_->Wait(
                                    router.FindFresh(name, scope_->Context())));
   co_return ParseSaved();
+}
+
+// Another node may have removed that parent, and with it the saved position.
+bool StreamFollower::HasUnknownParent() const {
+  const auto is_unknown = [this](std::optional<ShardIndex> parent) {
+    const Shard* const shard =
+        parent.has_value() ? stream_->FindShard(*parent) : nullptr;
+    return shard != nullptr && Reads(*shard) && !places_.contains(*parent);
+  };
+  return std::ranges::any_of(places_, [&](const auto& place) {
+    const Shard& shard = *stream_->FindShard(place.first);
+    return is_unknown(shard.parent) || is_unknown(shard.adjacent_parent);
+  });
 }
 
 absl::Status StreamFollower::ParseSaved() {
@@ -208,7 +222,12 @@ absl::Status StreamFollower::OnProgress(const ConsumeRequestPtr& request) {
     feeds_->Close(shard->index);
     scope_->TellLost(report.shard_id(), "");
   }
-  if (has_finished) StartDueShards();
+  is_draining_ |= progress.draining();
+  if (is_draining_) {
+    feeds_->CloseAll();
+  } else if (has_finished) {
+    StartDueShards();
+  }
   if (progress.commit() || progress.leave())
     scope_->Confirm().set_committed(progress.number());
   if (progress.leave()) scope_->End(absl::OkStatus());
@@ -216,6 +235,8 @@ absl::Status StreamFollower::OnProgress(const ConsumeRequestPtr& request) {
 }
 
 bool StreamFollower::HasReached(ReadGoal& goal) {
+  // The children of a finished shard are not started any more.
+  if (is_draining_) return false;
   return std::ranges::all_of(goal.tips, [this](const auto& tip) {
     const auto place = places_.find(tip.first);
     return place == places_.end() || !place->second.is_held ||

@@ -40,6 +40,8 @@ class StreamFollower : public ShardSource {
                                         const ReadGoal& newest) const;
 
   bool Reads(const Shard& shard) const;
+  // Whether a shard has a saved position, but one of its parents has none.
+  bool HasUnknownParent() const;
   // Starts the shards whose parents are finished.
   void StartDueShards();
 
@@ -53,6 +55,7 @@ class StreamFollower : public ShardSource {
   std::map<ShardIndex, Place> places_;
   // The saved shards that the stream lacks, and whether each was finished.
   std::map<std::string, bool> missing_;
+  bool is_draining_ = false;
 };
 
 }  // namespace trireme

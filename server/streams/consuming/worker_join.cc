@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "storage/base/errors.h"
@@ -14,6 +15,7 @@ struct NamedWorker {
   WorkerHandle handle;
   uint64_t instance = 0;
   ConsumerGroupSettings settings;
+  int64_t stalled_ms = 0;
 };
 
 std::optional<NamedWorker> FindNamedWorker(const ConsumeScope& scope,
@@ -27,7 +29,8 @@ std::optional<NamedWorker> FindNamedWorker(const ConsumeScope& scope,
       if (worker.name != open.worker_id()) continue;
       found = NamedWorker{{group->first, number, worker.call + 1},
                           worker.instance,
-                          group->second.settings};
+                          group->second.settings,
+                          worker.stall.stalled_ms};
     }
   });
   return found;
@@ -104,6 +107,24 @@ Task<absl::Status> FindOrJoin(Membership* member) {
   member->worker = worker->handle;
   member->settings = worker->settings;
   co_return scope.access().CheckWorker("trireme:Heartbeat", member->worker);
+}
+
+absl::Duration StoredStall(const Membership& member) {
+  const std::optional<NamedWorker> worker =
+      FindNamedWorker(*member.scope, member.stream->id);
+  return absl::Milliseconds(worker.has_value() ? worker->stalled_ms : 0);
+}
+
+absl::Status ErrorOfHeartbeat(const Membership& member, absl::Status error) {
+  if (ReasonOf(error) != ErrorReason::kWorkerReplaced)
+    return Membership::ErrorOfCommand(std::move(error));
+  const std::optional<NamedWorker> worker =
+      FindNamedWorker(*member.scope, member.stream->id);
+  if (worker.has_value() && !IsCaller(*worker, member.scope->open()))
+    return error;
+  return absl::UnavailableError(
+      "the worker has expired, and another of its calls has joined the group "
+      "again; open a new call");
 }
 
 }  // namespace trireme
