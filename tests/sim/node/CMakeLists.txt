@@ -14,6 +14,10 @@ add_library(trireme_node_sim STATIC
   whole_cluster.cc
   whole_node.cc
   aging_stream.cc
+  consume_client.cc
+  consume_ledger.cc
+  consume_link.cc
+  consume_users.cc
   group_workers.cc
   ledger.cc
   node_story.cc
@@ -77,6 +81,12 @@ add_test(NAME node_sim_seed_982 COMMAND node_swarm --seed 982 --seeds 1)
 add_test(NAME node_sim_seed_5039 COMMAND node_swarm --seed 5039 --seeds 1)
 # A backup reads a group of another cell, whose leader is slow to apply entries.
 add_test(NAME node_sim_seed_17667 COMMAND node_swarm --seed 17667 --seeds 1)
+# A worker reports the end of a parent, and `end` must wait for its children.
+add_test(NAME node_sim_seed_1000039 COMMAND node_swarm --seed 1000039 --seeds 1)
+# A reader waits for the tip of a moved shard whose empty extent is removed.
+add_test(NAME node_sim_seed_1000105 COMMAND node_swarm --seed 1000105 --seeds 1)
+# A reader resumes on a node that still has a parent which has expired.
+add_test(NAME node_sim_seed_1000361 COMMAND node_swarm --seed 1000361 --seeds 1)
 add_test(NAME node_sim_repeats_itself
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeats_itself $<TARGET_FILE:node_swarm>
           ${repeated_seeds})

@@ -4,6 +4,7 @@
 #ifndef TRIREME_TESTS_SIM_NODE_ACTORS_H_
 #define TRIREME_TESTS_SIM_NODE_ACTORS_H_
 
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -42,8 +43,23 @@ ReadStart AnyStart(Scene& scene, const StreamLedger& stream,
 
 // --- group_workers.cc ---
 
+inline constexpr int64_t kGroupLeaseMs = 3000;
+inline constexpr int64_t kGroupHandOffMs = 2000;
+
+// With `also_consume`, some of its workers use Consume.
 void StartConsumerGroup(Scene& scene, StreamLedger& stream,
-                        const std::string& name);
+                        const std::string& name, bool also_consume);
+
+// --- consume_users.cc ---
+
+class ConsumeLedger;
+void StartConsumeWorkers(Scene& scene,
+                         const std::shared_ptr<ConsumeLedger>& ledger,
+                         const std::string& group);
+// Starts a few programs that share their records with no other.
+void StartLoneConsumers(Scene& scene, StreamLedger& stream);
+// Relays the stream to one that is resharded too, and checks the outputs.
+void StartRelay(Scene& scene, StreamLedger& stream);
 
 // --- outlet_users.cc ---
 

@@ -8,6 +8,7 @@
 #include "storage/base/shard_id.h"
 #include "storage/base/status_macros.h"
 #include "tests/sim/node/actors.h"
+#include "tests/sim/node/consume_ledger.h"
 #include "tests/sim/node/shard_clients.h"
 
 namespace trireme::sim {
@@ -17,12 +18,13 @@ namespace {
 // is read from the checkpoint that the cluster has.
 class GroupWorker {
  public:
-  GroupWorker(Scene* scene, Scene::Actor* actor, StreamLedger* stream,
-              Receipts* processed, std::string group)
+  GroupWorker(Scene* scene, Scene::Actor* actor, ConsumeLedger* ledger,
+              std::string group)
       : scene_(*scene),
         actor_(*actor),
-        stream_(*stream),
-        processed_(*processed),
+        ledger_(*ledger),
+        stream_(ledger->stream()),
+        processed_(ledger->processed()),
         group_(std::move(group)),
         node_(scene->cluster().AnyMember()) {}
 
@@ -49,7 +51,7 @@ class GroupWorker {
 
   absl::Status Join() {
     JoinGroupRequest request{stream_.address(), group_, actor_.name,
-                             /*lease_ms=*/3000, /*hand_off_ms=*/2000};
+                             kGroupLeaseMs, kGroupHandOffMs};
     request.from.type = processed_.start.type;
     if (request.from.type == ShardIteratorType::kAtTimestamp)
       request.from.timestamp = processed_.start.time;
@@ -68,6 +70,8 @@ class GroupWorker {
     };
     ASSIGN_OR_RETURN(const WorkerLeases held, scene_.Call(node_, heartbeat));
     absl::Status status;
+    for (const FoundLease& found : held.leases)
+      ledger_.NoteLease(actor_.name, found.shard->index, found.lease->counter);
     for (const FoundLease& found : held.leases)
       status.Update(Process(*found.shard, *found.lease));
     // Now and then a worker hangs for longer than its leases last.
@@ -131,6 +135,7 @@ class GroupWorker {
 
   Scene& scene_;
   Scene::Actor& actor_;
+  ConsumeLedger& ledger_;
   StreamLedger& stream_;
   Receipts& processed_;  // By the whole group.
   const std::string group_;
@@ -141,7 +146,7 @@ class GroupWorker {
 }  // namespace
 
 void StartConsumerGroup(Scene& scene, StreamLedger& stream,
-                        const std::string& name) {
+                        const std::string& name, bool also_consume) {
   ReadStart start = AnyStart(scene, stream, std::nullopt);
   // The client library, not the server, finds the position that LATEST means.
   // A timestamp must not be ahead of the clocks, wherever they jump.
@@ -149,10 +154,14 @@ void StartConsumerGroup(Scene& scene, StreamLedger& stream,
       scene.cluster().clocks_have_jumped())
     start = {};
   Receipts& processed = stream.AddReader(absl::StrCat("group ", name), start);
-  for (int i = 0; i < 2; ++i) {
+  const auto ledger = std::make_shared<ConsumeLedger>(
+      &scene, &stream, &processed, /*is_group=*/true);
+  if (also_consume) StartConsumeWorkers(scene, ledger, name);
+  for (uint64_t i = 0, count = also_consume ? scene.random().Below(2) : 2;
+       i < count; ++i) {
     scene.Spawn(absl::StrCat("worker-", i, "-of-", name), Scene::Role::kReader,
-                [&scene, &stream, &processed, name](Scene::Actor& actor) {
-                  GroupWorker(&scene, &actor, &stream, &processed, name).Run();
+                [&scene, ledger, name](Scene::Actor& actor) {
+                  GroupWorker(&scene, &actor, ledger.get(), name).Run();
                 });
   }
 }

@@ -137,7 +137,8 @@ bool StreamLedger::MayHaveExpired(const KnownRecord& record) const {
 bool StreamLedger::Owes(const Receipts& receipts, const Place& place,
                         const KnownRecord& record) const {
   if (receipts.received.contains(place)) return false;
-  if (MayHaveExpired(record)) return false;
+  if (MayHaveExpired(record) || !record.data.starts_with(receipts.data_prefix))
+    return false;
   // Once the reader of a shard has begun, it gets all that follows.
   const bool has_begun = receipts.shard.has_value() &&
                          !receipts.received.empty() &&

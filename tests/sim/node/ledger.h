@@ -61,6 +61,7 @@ struct Receipts {
   bool is_told = false;  // The same since its last record.
   // It has been told that there is nothing more, or has read to the very end.
   bool is_complete = false;
+  std::string data_prefix = {};  // Its filter leaves out the other records.
 };
 
 class StreamLedger {
@@ -104,6 +105,10 @@ class StreamLedger {
   std::optional<Place> FirstMissing(
       const Receipts& receipts, std::optional<ShardIndex> shard = std::nullopt,
       std::optional<Micros> before = std::nullopt) const;
+  // The reader must get the record, and has not got it.
+  bool Owes(const Receipts& receipts, const Place& place,
+            const KnownRecord& record) const;
+  bool MayHaveExpired(const KnownRecord& record) const;
   std::string Describe(const Place& place) const;
   // At the end: no reader has passed over a record.
   void CheckReaders() const;
@@ -113,9 +118,6 @@ class StreamLedger {
   void Deliver(Receipts& receipts, const Place& place);
   // The reader of a shard was told of every record that it has passed over.
   void CheckSkipsAreReported(const Receipts& receipts) const;
-  bool MayHaveExpired(const KnownRecord& record) const;
-  bool Owes(const Receipts& receipts, const Place& place,
-            const KnownRecord& record) const;
 
   const std::string name_;
   const StreamId id_;

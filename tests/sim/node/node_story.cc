@@ -19,6 +19,8 @@ namespace {
 constexpr Micros kProgressLimit = 240 * kSecond;
 
 bool HasShortJobs(uint64_t seed) { return seed % 4 < 2; }
+// To search for faults of Consume, start at the seed 1,000,000.
+bool UsesConsume(uint64_t seed) { return seed % 11 >= 7 || seed >= 1'000'000; }
 
 // Small limits, so that logs are trimmed, states are transferred, tails drop
 // blocks and events wait for room within a few seconds.
@@ -58,6 +60,7 @@ class Story {
   Story(uint64_t seed, bool trace)
       : choices_(seed ^ 0x5EED),
         has_short_jobs_(HasShortJobs(seed)),
+        uses_consume_(UsesConsume(seed)),
         channel_kind_(seed % 2 == 0   ? ChannelKind::kChannel
                       : seed % 4 == 1 ? ChannelKind::kHandlerToBucket
                                       : ChannelKind::kHandlerToEndpoint),
@@ -144,8 +147,13 @@ class Story {
     if (has_short_jobs_) StartShortJobs(scene_, *stream_);
     StartShardReaders(scene_, *stream_, readers_);
     if (choices_.Chance(0.9)) StartResharder(scene_, *stream_);
-    Maybe(0.4, duration,
-          [this] { StartConsumerGroup(scene_, *stream_, "billing"); });
+    Maybe(uses_consume_ ? 0.7 : 0.4, duration, [this] {
+      StartConsumerGroup(scene_, *stream_, "billing", uses_consume_);
+    });
+    if (uses_consume_) {
+      Maybe(0.7, duration, [this] { StartLoneConsumers(scene_, *stream_); });
+      Maybe(0.7, duration, [this] { StartRelay(scene_, *stream_); });
+    }
     Maybe(0.6, duration, [this] { StartQueue(scene_, *stream_, "work"); });
     Maybe(0.4, duration, [this] {
       StartChannel(scene_, *stream_, buckets_, "lake", channel_kind_);
@@ -297,6 +305,7 @@ class Story {
 
   Random choices_;
   const bool has_short_jobs_;
+  const bool uses_consume_;
   const ChannelKind channel_kind_;
   const bool trims_;
   const bool clocks_jump_;

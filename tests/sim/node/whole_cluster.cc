@@ -58,6 +58,7 @@ void WholeCluster::LookAtClocks() {
 void WholeCluster::AdvanceClocks(absl::Duration by) {
   LookAtClocks();
   latest_wall_time_ += by;
+  skipped_time_ += by;
   trace_.Add("clocks are set", absl::ToInt64Hours(by));
   for (const auto& node : nodes_) {
     node->clock().Suspend(by);

@@ -36,6 +36,8 @@ class WholeCluster : public SimFleet {
   bool clocks_have_jumped() const { return clocks_have_jumped_; }
   // Sets all wall clocks to the latest time, plus `by`.
   void AdvanceClocks(absl::Duration by);
+  // The sum of those advances, during which all machines were suspended.
+  absl::Duration skipped_time() const { return skipped_time_; }
   void set_chunk_delay_max(Micros delay) { directory_.chunk_delay_max = delay; }
 
  private:
@@ -47,6 +49,7 @@ class WholeCluster : public SimFleet {
   std::vector<std::unique_ptr<WholeNode>> nodes_;
   LogIndex cells_known_at_ = 0;  // In the meta group.
   absl::Time latest_wall_time_;
+  absl::Duration skipped_time_;
   bool clocks_have_jumped_ = false;
 };
 
