@@ -121,8 +121,8 @@ def retry_options(dead):
 
 
 def reject_bad(record):
-    say("attempt", record.key, record.data.decode())
     if record.data == b"bad":
+        say("attempt", record.key, record.data.decode())
         raise ValueError("bad record")
     say_record(record)
 

@@ -26,7 +26,9 @@ _SILENCE_SECONDS_MAX = 12
 _PATIENCE_SECONDS = 60  # For so long, a call has the patience that its last one lacked.
 _HEALTHY_SECONDS = 3  # A call lasts up to 2 seconds even if a shard is unreadable.
 _OLD_NODE_ATTEMPTS = 3  # A proxy may have newer nodes behind it too.
-_SKIPPING = "skipping records that have expired, were trimmed or were lost in a restore"
+SKIP_WARNING = (
+    "skipping records that have expired, or were trimmed or lost in a restore"
+)
 
 
 class ConsumeCall:
@@ -84,9 +86,6 @@ class ConsumeCall:
         log.warning("%s of %s: %s", shard_id, self.opening.stream_name, message)
         self._notify(hook, shard_id)
 
-    def report_skip(self, shard_id: str) -> None:
-        self.warn(shard_id, _SKIPPING, "on_records_expired")
-
     def _notify(self, hook: str, shard_id: str) -> None:
         if hook in self._hooks:
             self.events.append((hook, shard_id))
@@ -103,7 +102,8 @@ class ConsumeCall:
         await self._require(lambda: self.opening.HasField("state"))
 
     async def close(self) -> None:
-        self.is_stopped, task = True, self._task
+        # A canceled task has the frames of its call, which would keep gRPC running.
+        self.is_stopped, task, self._task = True, self._task, None
         try:
             if task and self.opening.state.HasField("worker") and not self.failure:
                 # After a lease's time, the group has dropped the worker anyway.
@@ -294,7 +294,7 @@ class ConsumeCall:
         self.outbox.send_again()
         self.touched.update(self.shards.values())
         for shard_id in opened.skipped_shard_ids:
-            self.report_skip(shard_id)
+            self.warn(shard_id, SKIP_WARNING, "on_records_expired")
 
     def _on_lost(self, shard: Shard, reason: str) -> None:
         if (position := shard.position()).startswith(
@@ -306,7 +306,7 @@ class ConsumeCall:
         shard.is_revoked, shard.deadline = True, -math.inf
         if shard.is_lost:
             self.counters.lost_leases += 1
-            message = f"this worker has lost the lease: {reason}"
+            message = f"the lease is lost: {reason}"
             self.warn(shard.id, message, "on_lease_lost")
 
     # --- reports ---
@@ -342,7 +342,8 @@ class ConsumeCall:
         for shard in [*shards, current] if current else shards:
             if shard.is_started or shard.is_revoked:
                 state.shards.append(shard.progress())
-                if shard is current or is_timed_out:
+                # A wait for outputs is no stall of the program's. The node notices it.
+                if (shard is current or is_timed_out) and not self.is_waiting:
                     state.shards[-1].stalled_ms = stalled_ms
         return state
 

@@ -14,7 +14,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from typing import Any
 
 from trireme._connection import Connection
-from trireme._consume_call import ConsumeCall
+from trireme._consume_call import SKIP_WARNING, ConsumeCall
 from trireme._encoding import DecompressionError, Decompressor
 from trireme._errors import (
     LeaseLostError,
@@ -114,10 +114,6 @@ class Reader:
 
     async def _begin(self, batch: Batch) -> None:
         call, message, shard = self.call, batch.message, batch.shard
-        if message.skipped_expired_records:
-            call.report_skip(shard.id)
-            message.skipped_expired_records = False
-            return  # The hook runs before the records.
         try:
             records = records_of(message, self._decompressor)
         except (NeedsUnpacking, DecompressionError) as error:
@@ -127,6 +123,10 @@ class Reader:
                 call.warn(shard.id, f"{cause}; reading again without blocks")
             await self.on_loop(call.open(accepts_blocks=False))
             return await self._leave(batch)
+        if message.skipped_expired_records:
+            message.skipped_expired_records = False
+            call.warn(shard.id, SKIP_WARNING)
+            await self.hook("on_records_expired", shard.id)
         if records and records[0].position <= shard.passed:
             del records[: bisect.bisect(records, shard.passed, key=_position_of)]
         self.lag = message.millis_behind_latest / 1000
