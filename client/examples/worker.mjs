@@ -1,6 +1,7 @@
 // A worker of a consumer group with plain gRPC stubs (docs/guides/grpc.md#consume-a-stream).
 //   node worker.mjs PROTO_DIRECTORY HOST:PORT,HOST:PORT,HOST:PORT STREAM GROUP
-import { randomInt, randomUUID } from "node:crypto";
+import { createHmac, randomInt, randomUUID } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import grpc from "@grpc/grpc-js";
 import { loadSync } from "@grpc/proto-loader";
@@ -8,18 +9,24 @@ import { loadSync } from "@grpc/proto-loader";
 const [protos, endpoints, streamName, groupName] = process.argv.slice(2);
 const definition = loadSync("trireme/v1/consume.proto", { includeDirs: [protos], longs: Number });
 const { Consumers } = grpc.loadPackageDefinition(definition).trireme.v1;
-const nodes = endpoints.split(",").map((address) => new Consumers(address,
-  grpc.credentials.createInsecure(), { "grpc.max_receive_message_length": -1 }));
+const { TRIREME_TLS_CA: ca, AWS_ACCESS_KEY_ID: keyId, AWS_SECRET_ACCESS_KEY: secret } = process.env;
+const tls = ca ? grpc.credentials.createSsl(readFileSync(ca)) : grpc.credentials.createInsecure();
+const nodes = endpoints.split(",").map((to) => new Consumers(to, tls, { "grpc.max_receive_message_length": -1 }));
 const RETRYABLE = ["CANCELLED", "DEADLINE_EXCEEDED", "INTERNAL", "RESOURCE_EXHAUSTED",
   "UNAVAILABLE", "UNIMPLEMENTED", "UNKNOWN"].map((name) => grpc.status[name]);
 
-async function handle(record, shardId) {
-  console.log(shardId, record.partitionKey, String(record.data ?? ""));
+async function handle(record) {
+  console.log("record", record.partitionKey, String(record.data ?? ""));
+}
+
+function authorization() {
+  const text = `trireme-v1.${keyId}.${Math.floor(Date.now() / 1000)}.43200`, metadata = new grpc.Metadata();
+  if (keyId) metadata.set("authorization", `Bearer ${text}.${createHmac("sha256", secret).update(text).digest("hex")}`);
+  return metadata;
 }
 
 const open = { streamName, groupName, workerId: randomUUID(), instance: randomInt(1, 2 ** 48) };
-const shards = new Map();
-const running = new Set();
+const shards = new Map(), running = new Set();
 let call, isOpen, received, silenceMs = 12_000, number = 0, validUntil = 0, stopping = false;
 const now = () => Math.floor(performance.now());
 const held = () => [...shards.values()].map((shard) => shard.progress);
@@ -37,7 +44,7 @@ async function processBatch(shard, batch, ofCall) {
     const position = `${record.sequenceNumber}/${String(record.subSequenceNumber ?? 0).padStart(7, "0")}`;
     while (now() >= validUntil && !isOver()) await sleep(50);
     if (isOver()) return;
-    if (position > shard.progress.position) await handle(record, batch.shardId);
+    if (position > shard.progress.position) await handle(record);
     advance(position);
   }
   if (!isOver()) advance(batch.position);
@@ -65,7 +72,7 @@ function onMessage({ opened, assigned, batch, revoked, lost, confirmed, stalled 
 
 for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => (stopping = true));
 for (let attempt = 0; ; attempt++) {
-  [call, isOpen, received] = [nodes[attempt % nodes.length].consume(), false, 0];
+  [call, isOpen, received] = [nodes[attempt % nodes.length].consume(authorization()), false, 0];
   call.write({ clockMs: now(), open: { ...open, shards: held() } });
   let heardAt = now();
   const timer = setInterval(() => {

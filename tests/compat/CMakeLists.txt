@@ -108,6 +108,7 @@ trireme_grpc_test(libraries_packages libraries/packages_test.py)
 trireme_grpc_test(libraries_pipelining libraries/pipelining_test.py)
 trireme_grpc_test(libraries_reading libraries/reading_test.py
   TierDownTest ReadersTest)
+trireme_grpc_test(libraries_consuming libraries/consuming_test.py)
 trireme_grpc_test(libraries_producers libraries/producers_test.py)
 trireme_grpc_test(libraries_faults libraries/scenarios_test.py
   NodeFaultsTest ThrottlingTest)

@@ -17,11 +17,13 @@ from tenant import AWS_VALUES, GRPC_VALUES, Tenant
 
 PREFIXES = {
     **dict.fromkeys(("Records", "Streams", "Queues", "Channels"), "kinesis"),
+    "Consumers": "kinesis",
     "Schemas": "glue",
 }
 STREAMING = (
     "SubscribeToShard",
     "PutRecordsStream",
+    "Consume",
     "VerifyGroups",
     "BackupGroup",
     "RestoreStream",
@@ -61,6 +63,9 @@ class Route:
             return tenant.aws_names(self.action)
         if self.front_end == "http":
             return [{"stream_name": tenant.name}] if self.method == "POST" else []
+        if self.method == "Consumers/Consume":
+            consumer = {"consumer_arn": tenant.consumer_arn}
+            return [{"stream_name": tenant.name}, consumer]
         fields = surface.request_fields(self.method)
         ways = tenant.grpc_names(self.action.split(":")[1])
         return [way for way in ways if set(way) <= fields]
@@ -88,6 +93,11 @@ class Route:
             return status
         fields = surface.request_fields(self.method)
         request = {name: GRPC_VALUES[name] for name in fields if name in GRPC_VALUES}
+        if self.method == "Consumers/Consume":
+            with client.stream(self.method, open=names) as stream:
+                response = next(stream, None)
+                stream.end_requests()
+                return response
         if self.front_end == "json":
             return client.api(self.method, **request, **names)
         with client.stream(self.method, **request, **names) as stream:
@@ -105,6 +115,7 @@ def all_routes():
         if full_name.startswith("trireme."):
             operation = re.sub("PutRecordsStream|ReleaseProducer", "PutRecords", name)
             operation = operation.replace("CreateEncrypted", "Create")
+            operation = re.sub("^Consume$", "SubscribeToShard", operation)
             action = f"{PREFIXES.get(service, 'trireme')}:{operation}"
             routes.append(Route("grpc", action, method))
             if name not in STREAMING:

@@ -382,7 +382,8 @@ void ShardProgram::Restart(const std::string& why) {
       absl::StrCat(why, "; restarting it in ", DurationText(pause));
   if (!given_.empty()) {
     absl::StrAppend(&message, " with ",
-                    Counted(given_.size(), "unacknowledged record"));
+                    Counted(given_.size(), "unacknowledged record"), ", from ",
+                    given_.front().position().sequence_number);
   }
   hooks_.tell(shard_id_, message);
 }

@@ -35,12 +35,10 @@ v1::Output OutputOf(const UserRecord& input, ProducerRecord record) {
 }
 
 absl::Status FailureOfRecord(const absl::Status& status,
-                             const UserRecord& record, const ShardLease& lease,
-                             absl::string_view what) {
-  return MakeError(
-      status.code(), Reason(status), "",
-      absl::StrCat("record ", record.position.sequence_number, " of ",
-                   lease.shard_id, " ", what, ": ", status.message()));
+                             const UserRecord& record, absl::string_view what) {
+  return MakeError(status.code(), Reason(status), "",
+                   absl::StrCat("record ", record.position.sequence_number, " ",
+                                what, ": ", status.message()));
 }
 
 absl::Status CheckOutputs(const std::vector<v1::Output>& outputs, int64_t bytes,
@@ -68,7 +66,7 @@ bool ShardConsumer::HandleEach(const RecordBatch& batch) {
           kOutputOverheadBytes + static_cast<int64_t>(output.ByteSizeLong());
     if (const absl::Status valid = CheckOutputs(outputs, bytes, options_);
         !valid.ok()) {
-      context_.stop(FailureOfRecord(valid, record, lease_, "has outputs"));
+      context_.stop(FailureOfRecord(valid, record, "has outputs"));
       return false;
     }
     const bool is_dead_letter = !outputs.empty() && outputs[0].has_error();
@@ -102,7 +100,7 @@ bool ShardConsumer::Handle(const UserRecord& record, RecordContext& context,
     // The handler may have failed only because the program is shutting down.
     if (is_ending()) return false;
     const absl::Status failure = FailureOfRecord(
-        status, record, lease_,
+        status, record,
         absl::StrCat("has failed in attempt ", context.attempt));
     OnFailure(failure);
     if (context.attempt == 1) backoff_.Reset();

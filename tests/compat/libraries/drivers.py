@@ -9,6 +9,10 @@ Each library has a small program, its driver, with the same commands:
   share STREAM CALLERS                   all put, and then each in turn flushes twice
   forget STREAM ENDING                   as produce, but ignores errors; C++ and Go
   forward STREAM TARGET LIMIT            a handler puts and flushes; only Go
+  relay STREAM GROUP TARGET LEASE_MS     writes DATA+"a" and DATA+"b", unless "drop"
+  drain STREAM GROUP [KEY]               reads to the end; the group "-" means none
+  retry STREAM GROUP DEAD                the same, with 3 "attempt"s of each "bad" one
+  hang STREAM GROUP STALL_MS             prints "hanging SHARD" and blocks at "hang"
 
 A RECORD is "KEY DATA", and for produce and consume also a "NAME=VALUE" for each header.
 Readers print "record RECORD", "lost SHARD" and "expired SHARD".
