@@ -8,6 +8,7 @@ import itertools
 import json
 import pathlib
 import sys
+import uuid
 from collections.abc import Iterable, Iterator
 
 import confluent_kafka
@@ -81,8 +82,8 @@ class Trireme:
     def read(self, job: Job) -> None:
         checker = Checker(job, keys_of(job))
         await_start()
-        with self._client.subscriber(job.stream, start="trim_horizon") as subscriber:
-            for batch in subscriber.batches(READ_BATCH_RECORDS):
+        with self._client.consumer(job.stream, uuid.uuid4().hex) as consumer:
+            for batch in consumer.batches(READ_BATCH_RECORDS):
                 checker.check([(record.key, record.data) for record in batch])
                 if checker.left <= 0:
                     break

@@ -44,9 +44,9 @@ _CHANNEL_OPTIONS = [
     ("grpc.max_receive_message_length", 80 << 20),
     ("grpc.initial_reconnect_backoff_ms", 200),
     ("grpc.max_reconnect_backoff_ms", 2_000),
-    # Otherwise gRPC buffers many megabytes for each streaming call of a slow reader.
+    # A fixed window bounds what gRPC buffers for a call, and suits a distant node too.
     ("grpc.http2.bdp_probe", 0),
-    ("grpc.http2.lookahead_bytes", 64 << 10),
+    ("grpc.http2.lookahead_bytes", 4 << 20),
     ("grpc.use_local_subchannel_pool", 1),
 ]
 _KEEPALIVE_OPTIONS = [

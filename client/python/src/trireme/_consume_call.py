@@ -25,6 +25,7 @@ Question = Literal["commit", "leave", "check_caught_up"]
 _SILENCE_SECONDS_MAX = 12
 _PATIENCE_SECONDS = 60  # For so long, a call has the patience that its last one lacked.
 _HEALTHY_SECONDS = 3  # A call lasts up to 2 seconds even if a shard is unreadable.
+_BUSY_SECONDS = 0.01  # Reports take CPU time, so a reader with a backlog combines them.
 _OLD_NODE_ATTEMPTS = 3  # A proxy may have newer nodes behind it too.
 SKIP_WARNING = (
     "skipping records that have expired, or were trimmed or lost in a restore"
@@ -329,6 +330,8 @@ class ConsumeCall:
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(opened.progress_interval_ms / 1000):
                     await self._due.wait()
+            if len(self.batches) > 2 and not self.is_waiting:
+                await asyncio.sleep(_BUSY_SECONDS)
 
     def _state(self) -> pb.ConsumeProgress:
         current, stalled_ms = self._find_stall()
