@@ -137,10 +137,8 @@ absl::Status GroupMember::OnReport(const v1::ShardProgress& report,
                             lease->processed, position},
                            stream, *shard, scope_));
   }
-  if (IsBefore(lease->processed, position)) {
-    lease->processed = position;
-    stalls_.OnAdvance();
-  }
+  lease->processed = std::max(lease->processed, position, IsBefore);
+  NoteAdvance(*lease);
   member_->NoteProcessed(index, *lease);
   lease->is_released = report.release();
   if (lease->is_released) member_->feeds->Close(index);
@@ -148,6 +146,22 @@ absl::Status GroupMember::OnReport(const v1::ShardProgress& report,
                                                        : position.at_end();
   *is_urgent |= ends || report.release() || !report.outputs().empty();
   return absl::OkStatus();
+}
+
+void GroupMember::NoteAdvance(MemberLease& lease) {
+  const LeasePosition& written = lease.outputs.Written(lease.processed);
+  if (IsBefore(std::exchange(lease.advanced, written), written))
+    stalls_.OnAdvance();
+}
+
+StallWatch::Stalls GroupMember::CheckStalls() {
+  std::optional<ShardIndex> held = member_->feeds->OldestHeld();
+  for (auto& [shard, lease] : member_->leases) {
+    NoteAdvance(lease);
+    // An earlier call may have brought their inputs.
+    if (!held.has_value() && !lease.outputs.empty()) held = shard;
+  }
+  return stalls_.Check(held);
 }
 
 // --- heartbeats ---
@@ -193,7 +207,7 @@ Task<absl::Status> GroupMember::SendHeartbeat(bool is_first) {
   const int64_t clock_ms = clock_ms_;
   const absl::Duration duration =
       absl::Milliseconds(member_->settings.lease_ms);
-  const StallWatch::Stalls stalls = stalls_.Check(member_->feeds->OldestHeld());
+  const StallWatch::Stalls stalls = CheckStalls();
   // The cluster would otherwise give a released lease straight back.
   if (!stalls.timed_out.empty()) declines_until_ = heartbeat_at_ + 2 * duration;
 
@@ -293,6 +307,7 @@ absl::Status GroupMember::AddLease(const Shard& shard, const Lease& granted) {
                     .load = LeaseLoad(scope_.Now()),
                     .stored = granted.checkpoint,
                     .processed = granted.checkpoint,
+                    .advanced = granted.checkpoint,
                     .skips = granted.skips};
   MemberLease& lease =
       member_->leases.emplace(shard.index, std::move(added)).first->second;
@@ -307,6 +322,12 @@ absl::Status GroupMember::AddLease(const Shard& shard, const Lease& granted) {
       ASSIGN_OR_RETURN(
           start, ParsePositionText(held->second->position(), stream, shard,
                                    scope_.account()));
+    }
+    // A call ends after a few seconds if its outputs cannot be written.
+    if (plan.has_value() && !plan->outputs().empty()) {
+      stalls_.ResumeOutputs(
+          scope_.parts().clock->WallNow() -
+          absl::FromUnixMillis(plan->outputs().rbegin()->planned_ms()));
     }
     // The client may be before the checkpoint, and its outputs count there too.
     if (chooses) lease.processed = {};

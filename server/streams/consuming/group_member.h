@@ -40,6 +40,9 @@ class GroupMember : public ShardSource,
   // Sets `is_urgent` if the report should be stored now.
   absl::Status OnReport(const v1::ShardProgress& report,
                         const ConsumeRequestPtr& request, bool* is_urgent);
+  // A record counts as progress once its outputs are written.
+  void NoteAdvance(MemberLease& lease);
+  StallWatch::Stalls CheckStalls();
 
   // Whether this node's replica of the lease table has news for the worker.
   bool HaveLeasesChanged() const;

@@ -41,6 +41,7 @@ struct MemberLease {
   LeasePosition stored = {};     // The checkpoint in the lease table.
   LeasePosition processed = {};  // As the client has reported.
   LeasePosition manual = {};     // The client's own checkpoint.
+  LeasePosition advanced = {};   // As the StallWatch knows.
   std::vector<LeasePosition> skips = {};
   LeaseOutputs outputs = {};
   bool awaits_start = false;  // See `chooses_positions`.

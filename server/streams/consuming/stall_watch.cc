@@ -27,10 +27,16 @@ StallWatch::StallWatch(ConsumeScope* scope)
                                             kStallWarning))),
       active_at_(scope->Now()) {}
 
-void StallWatch::Resume(absl::Duration stalled) {
-  if (stalled == absl::ZeroDuration()) return;
-  active_at_ = scope_.Now() - stalled;
+void StallWatch::Resume(const WorkerStall& stall) {
+  if (stall.stalled_ms == 0) return;
+  resumed_ = stall;
+  active_at_ = scope_.Now() - absl::Milliseconds(stall.stalled_ms);
   resumes_until_ = scope_.Now() + kConsumeStepTimeout;
+}
+
+void StallWatch::ResumeOutputs(absl::Duration age) {
+  // An older plan may be another worker's, so it does not bring the timeout.
+  active_at_ = std::min(active_at_, scope_.Now() - std::min(age, warning_));
 }
 
 void StallWatch::OnReport(ShardIndex shard,
@@ -43,6 +49,7 @@ void StallWatch::OnReport(ShardIndex shard,
 
 void StallWatch::OnAdvance() {
   const absl::Duration now = scope_.Now();
+  resumes_until_ = now;
   if (now - std::exchange(active_at_, now) < warning_) return;
   std::erase_if(stalls_,
                 [](const auto& entry) { return !entry.second.is_reported; });
@@ -76,6 +83,7 @@ StallWatch::Stalls StallWatch::Check(std::optional<ShardIndex> oldest_held) {
            kStallReportsMissedMax * scope_.progress_interval();
   });
   Stalls found;
+  if (now < resumes_until_) found.longest = resumed_;
   for (const auto& [shard, stall] : stalls_) {
     const int64_t ms = absl::ToInt64Milliseconds(stall.length);
     if (ms > found.longest.stalled_ms) found.longest = {ms, shard};

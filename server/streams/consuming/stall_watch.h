@@ -22,8 +22,10 @@ class StallWatch {
   // `scope` must outlive it.
   explicit StallWatch(ConsumeScope* scope);
 
-  // The worker was stalled for so long when its earlier call ended.
-  void Resume(absl::Duration stalled);
+  // These two continue the stall of the worker's earlier call. That call has
+  // reported it, or has planned outputs so long ago that may still wait.
+  void Resume(const WorkerStall& stall);
+  void ResumeOutputs(absl::Duration age);
   void OnReport(ShardIndex shard, std::optional<absl::Duration> stalled);
   void OnAdvance();
 
@@ -56,6 +58,7 @@ class StallWatch {
   absl::Duration active_at_;
   // Until then, a worker without records may be waiting for its first batches.
   absl::Duration resumes_until_ = -absl::InfiniteDuration();
+  WorkerStall resumed_;
 };
 
 }  // namespace trireme

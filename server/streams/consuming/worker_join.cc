@@ -15,7 +15,7 @@ struct NamedWorker {
   WorkerHandle handle;
   uint64_t instance = 0;
   ConsumerGroupSettings settings;
-  int64_t stalled_ms = 0;
+  WorkerStall stall = {};
 };
 
 std::optional<NamedWorker> FindNamedWorker(const ConsumeScope& scope,
@@ -30,7 +30,7 @@ std::optional<NamedWorker> FindNamedWorker(const ConsumeScope& scope,
       found = NamedWorker{{group->first, number, worker.call + 1},
                           worker.instance,
                           group->second.settings,
-                          worker.stall.stalled_ms};
+                          worker.stall};
     }
   });
   return found;
@@ -109,10 +109,10 @@ Task<absl::Status> FindOrJoin(Membership* member) {
   co_return scope.access().CheckWorker("trireme:Heartbeat", member->worker);
 }
 
-absl::Duration StoredStall(const Membership& member) {
+WorkerStall StoredStall(const Membership& member) {
   const std::optional<NamedWorker> worker =
       FindNamedWorker(*member.scope, member.stream->id);
-  return absl::Milliseconds(worker.has_value() ? worker->stalled_ms : 0);
+  return worker.has_value() ? worker->stall : WorkerStall();
 }
 
 absl::Status ErrorOfHeartbeat(const Membership& member, absl::Status error) {

@@ -12,8 +12,8 @@ namespace trireme {
 // the new call, which its first heartbeat must store.
 Task<absl::Status> FindOrJoin(Membership* member);
 
-// How long the worker's earlier call has last reported it as stalled.
-absl::Duration StoredStall(const Membership& member);
+// What the worker's earlier call has last reported.
+WorkerStall StoredStall(const Membership& member);
 
 // The error with which the call ends after a failed heartbeat.
 absl::Status ErrorOfHeartbeat(const Membership& member, absl::Status error);
