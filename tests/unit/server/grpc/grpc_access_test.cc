@@ -81,6 +81,12 @@ class GrpcAccessTest : public GrpcServerTest {
       message->GetReflection()->SetString(message.get(), found, value);
       return true;
     };
+    if (const auto* const open = type->FindFieldByName("open")) {
+      auto* const inner =
+          message->GetReflection()->MutableMessage(message.get(), open);
+      inner->GetReflection()->SetString(
+          inner, inner->GetDescriptor()->FindFieldByName("stream_name"), "s");
+    }
     set("stream_name", "s");
     set("resource_arn", kGrpcArn);
     set("consumer_name", "c");
@@ -134,6 +140,7 @@ TEST_F(GrpcAccessTest, NoMethodServesStrangersNorThoseWhoMayNot) {
     std::string action(method->name());
     if (action == "PutRecordsStream" || action == "ReleaseProducer")
       action = "PutRecords";
+    if (action == "Consume") action = "SubscribeToShard";
     if (action == "CreateEncryptedStream") action = "CreateStream";
     EXPECT_THAT(denied.error_message(),
                 HasSubstr(absl::StrCat(":", action, " on resource")));

@@ -170,7 +170,9 @@ TEST_F(LeaseTableTest, ItIsTheMetaGroups) {
 
 TEST(GroupRowsTest, WhatIsNoRowIsDamage) {
   ConsumerGroup group;
-  group.workers[5] = Worker{"w"};
+  group.workers[5] = Worker{
+      .name = "w", .instance = 6, .call = 7, .stall = {8, ShardIndex(9)}};
+  group.leases[ShardIndex(1)].skips = {CheckpointBefore(10)};
   group.leases[ShardIndex(1)].pending = PendingCheckpoint{};
   ConsumerGroups groups;
   groups[{StreamId(1), 4}] = group;
