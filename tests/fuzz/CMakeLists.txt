@@ -19,6 +19,7 @@ if(TRIREME_FUZZ AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
 endif()
 
 # These targets get fewer than 3,000 inputs, because each takes longer.
+set(consume_fuzz_inputs 100)
 set(firehose_fuzz_inputs 1500)
 set(kinesis_request_fuzz_inputs 2000)
 set(record_search_fuzz_inputs 1000)
