@@ -167,7 +167,9 @@ absl::Status OpenPartitions(const std::vector<AppliedPosition>& positions,
                            {RetentionClass::kDay, state->options.partition_ms,
                             state->options.partition_bytes_max}));
   CHECK(state->catalog.group_count() <= positions.size(), "no such group here");
-  for (uint32_t number = 0; number < state->catalog.group_count(); ++number) {
+  // If the meta group's replica lags, the store can have the records of a group
+  // that the catalog does not have yet.
+  for (uint32_t number = 0; number < positions.size(); ++number) {
     const GroupId group(number);
     LogIndex last_index = positions[number].index;
     int64_t last_stamp_ms = positions[number].stamp_ms;
@@ -177,6 +179,7 @@ absl::Status OpenPartitions(const std::vector<AppliedPosition>& positions,
         last_index = std::max(last_index, CounterIndex(shard.record.next));
       last_stamp_ms = std::max(last_stamp_ms, shard.record.last_arrival_ms);
     }
+    if (last_index == 0 && last_stamp_ms == 0) continue;
     state->partitions->Resume(group, last_index, last_stamp_ms);
   }
   return state->partitions->PrepareNext();

@@ -239,6 +239,25 @@ TEST(ShardLogTest, ADropThatWasNotFlushedIsFinishedAtTheStart) {
             MakeCounter(4, 0));
 }
 
+TEST(ShardLogTest, AStartFindsTheRecordsOfAGroupThatTheCatalogLacks) {
+  constexpr uint32_t kAdded = 5;
+  Replica replica;
+  replica.Command(kAdded, OpenShards(1, {0}), kStart);
+  for (const char* const data : {"a", "b"})
+    replica.Apply(kAdded, RecordsPayload(kStart, {{ShardOf(1, 0), {data}}}));
+  ASSERT_OK(replica.state().Flush());
+  replica.Crash();
+  std::vector<Counter> blocks;
+  const auto take =
+      [&blocks](const StoredBlock& block) -> absl::StatusOr<bool> {
+    blocks.push_back(block.stored.id.first);
+    return true;
+  };
+  ASSERT_OK(replica.state().shard_log().TryRead(
+      GroupId(kAdded), ShardOf(1, 0), MakeCounter(3, 0), 1U << 20U, 0, take));
+  EXPECT_THAT(blocks, ElementsAre(MakeCounter(3, 0)));
+}
+
 TEST(ShardLogTest, ALongerRetentionKeepsPartitionsLonger) {
   StateMachineOptions options = Replica::SmallOptions();
   options.partition_ms = kHour;
