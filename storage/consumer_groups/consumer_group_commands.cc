@@ -12,6 +12,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
 #include "storage/consumer_groups/consumer_group_rows.h"
+#include "storage/consumer_groups/group_workers.h"
 #include "storage/consumer_groups/lease_lineage.h"
 #include "trireme/internal/group_commands.pb.h"
 
@@ -116,12 +117,6 @@ const Lease* FindHeld(const Found& found, WorkerNumber worker,
   return holds ? lease : nullptr;
 }
 
-// --- calls ---
-
-bool KnowsCalls(const ConsumerGroupsState& state) {
-  return state.catalog.format_level() >= kConsumeFormatLevel;
-}
-
 // Find for a command that a worker's call has sent.
 template <typename Command>
 absl::StatusOr<Found> FindForCall(const ConsumerGroupsState& state,
@@ -133,66 +128,6 @@ absl::StatusOr<Found> FindForCall(const ConsumerGroupsState& state,
       worker->second.call > command.call())
     return CallIsSuperseded();
   return found;
-}
-
-// The worker as this entry has left it so far. Null if there is none.
-const Worker* FindWorker(const ConsumerGroup& group,
-                         const ConsumerGroupChange* change,
-                         WorkerNumber number) {
-  if (change != nullptr) {
-    const auto changed = change->workers.find(number);
-    if (changed != change->workers.end() && changed->second.has_value())
-      return &*changed->second;
-  }
-  const auto worker = group.workers.find(number);
-  return worker == group.workers.end() ? nullptr : &worker->second;
-}
-
-bool IsOfOlderCall(const v1::Heartbeat& heartbeat, const Worker& worker) {
-  if (heartbeat.begins_call()) return heartbeat.call() <= worker.call;
-  return heartbeat.call() != 0 && heartbeat.call() < worker.call;
-}
-
-// --- owners ---
-
-template <typename Message>
-std::optional<GroupUser> UserOf(const ConsumerGroupsState& state,
-                                const Message& message) {
-  if (!message.has_user() ||
-      state.catalog.format_level() < kGroupOwnerFormatLevel)
-    return std::nullopt;
-  return ParseUser(message.user());
-}
-
-// Authorization has checked the owners too, but two users may both have found
-// that the group had none.
-absl::Status ClaimGroup(const GroupUser& user, bool owners_only, Found* found) {
-  const GroupOwners& owners = found->group.owners;
-  if (found->change.made.has_value()) {
-    found->change.made->owners = {user};
-  } else if (owners.empty()) {
-    found->change.added_owners = {user};
-  } else if (owners_only && !IsOwner(user, owners)) {
-    return MakeError(
-        ErrorReason::kAccessDenied,
-        absl::StrCat("cannot join consumer group '", found->group.name,
-                     "': it belongs to another user; use another group, or "
-                     "get the built-in policy consume:STREAM/",
-                     found->group.name));
-  }
-  return absl::OkStatus();
-}
-
-// A worker that was running before its group had owners keeps its place. False
-// if the group can take no more owners.
-bool AddOwner(const GroupUser& user, const ConsumerGroup& group,
-              ConsumerGroupChange* change) {
-  if (IsOwner(user, group.owners) || IsOwner(user, change->added_owners))
-    return true;
-  if (group.owners.size() + change->added_owners.size() >= kGroupOwnersMax)
-    return false;
-  change->added_owners.push_back(user);
-  return true;
 }
 
 // --- commands ---
@@ -293,11 +228,8 @@ ConsumerGroupsDecision Join(const ConsumerGroupsState& state,
   static const ConsumerGroup kEmpty;
   Found found{is_new ? kEmpty : state.groups.at(change->id),
               *std::move(change)};
-  const std::optional<GroupUser> user = UserOf(state, command);
-  if (user.has_value()) {
-    absl::Status claimed = ClaimGroup(*user, command.owners_only(), &found);
-    if (!claimed.ok()) return RefuseConsumerGroups(std::move(claimed));
-  }
+  const absl::StatusOr<bool> has_user = ClaimForJoin(state, command, &found);
+  if (!has_user.ok()) return RefuseConsumerGroups(has_user.status());
   const uint64_t instance = KnowsCalls(state) ? command.instance() : 0;
   size_t others = 0;
   for (const auto& [number, other] : found.group.workers) {
@@ -317,65 +249,10 @@ ConsumerGroupsDecision Join(const ConsumerGroupsState& state,
                      command.workers_max(), "; stop another worker first")));
   }
   found.change.workers[worker] = Worker{.name = command.worker_name(),
-                                        .has_user = user.has_value(),
+                                        .has_user = *has_user,
                                         .instance = instance};
   std::string reply = JoinReplyOf(found, worker);
   return {absl::OkStatus(), std::move(reply), {std::move(found.change)}};
-}
-
-ConsumerGroupsDecision Hear(const ConsumerGroupsState& state,
-                            const v1::HeartbeatsCommand& command) {
-  std::map<ConsumerGroupId, ConsumerGroupChange> changes;
-  v1::HeartbeatsReply reply;
-  for (const v1::Heartbeat& heartbeat : command.heartbeats()) {
-    const ConsumerGroupId id{StreamId(heartbeat.group().stream_id()),
-                             heartbeat.group().group()};
-    const auto group = state.groups.find(id);
-    const auto changed = changes.find(id);
-    const Worker* const latest =
-        group == state.groups.end()
-            ? nullptr
-            : FindWorker(group->second,
-                         changed == changes.end() ? nullptr : &changed->second,
-                         heartbeat.worker());
-    const bool known =
-        latest != nullptr &&
-        !(KnowsCalls(state) && IsOfOlderCall(heartbeat, *latest));
-    reply.add_known(known);
-    if (!known) continue;
-    ConsumerGroupChange& change =
-        changes.try_emplace(id, ConsumerGroupChange{id}).first->second;
-    // Heard twice in one entry is heard once: all that counts is that it is
-    // another count than before.
-    Worker heard = group->second.workers.at(heartbeat.worker());
-    ++heard.heartbeats;
-    heard.draining = heartbeat.draining();
-    if (KnowsCalls(state)) {
-      heard.call = std::max(latest->call, heartbeat.call());
-      heard.stall = {heartbeat.stalled_ms(),
-                     ShardIndex(heartbeat.stalled_shard())};
-    }
-    const std::optional<GroupUser> user = UserOf(state, heartbeat);
-    if (!heard.has_user && user.has_value())
-      heard.has_user = AddOwner(*user, group->second, &change);
-    change.workers[heartbeat.worker()] = std::move(heard);
-    for (const v1::LeaseLoad& load : heartbeat.loads()) {
-      const auto lease = group->second.leases.find(ShardIndex(load.shard()));
-      if (lease == group->second.leases.end() ||
-          lease->second.owner != heartbeat.worker()) {
-        continue;
-      }
-      Lease loaded = lease->second;
-      loaded.bytes_per_second = load.bytes_per_second();
-      change.leases[lease->first] = std::move(loaded);
-    }
-  }
-  ConsumerGroupsDecision decision;
-  decision.reply = reply.SerializeAsString();
-  for (auto& [id, change] : changes) {
-    decision.changes.push_back(std::move(change));
-  }
-  return decision;
 }
 
 ConsumerGroupsDecision Remove(const ConsumerGroupsState& state,
@@ -683,7 +560,7 @@ ConsumerGroupsDecision DecideConsumerGroups(const ConsumerGroupsState& state,
     case v1::GroupCommand::kJoinGroup:
       return Join(state, command.join_group());
     case v1::GroupCommand::kHeartbeats:
-      return Hear(state, command.heartbeats());
+      return HearWorkers(state, command.heartbeats());
     case v1::GroupCommand::kRemoveWorker:
       return Remove(state, command.remove_worker());
     case v1::GroupCommand::kAssign:
