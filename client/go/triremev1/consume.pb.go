@@ -171,9 +171,11 @@ type ConsumeOpen struct {
 	ManualCheckpoints bool `protobuf:"varint,17,opt,name=manual_checkpoints,json=manualCheckpoints,proto3" json:"manual_checkpoints,omitempty"`
 	// An assigned shard is not read until a [ShardProgress] names it. Reading
 	// then starts after that `position`, or at the checkpoint if it is empty.
+	// When you resume, leave out the shards that you have not named yet.
 	ChoosesPositions bool `protobuf:"varint,18,opt,name=chooses_positions,json=choosesPositions,proto3" json:"chooses_positions,omitempty"`
-	// The time after which a [stalled](docs/guides/consumer-groups.md#stalled-workers)
-	// worker is reported. 0 means 60,000.
+	// The time after which a
+	// [stalled](docs/guides/consumer-groups.md#stalled-workers) worker is
+	// reported. 0 means 60,000.
 	StallWarningMs int64 `protobuf:"varint,19,opt,name=stall_warning_ms,json=stallWarningMs,proto3" json:"stall_warning_ms,omitempty"`
 	// The time after which it loses the shard. 0 means 1,200,000.
 	StallTimeoutMs int64 `protobuf:"varint,20,opt,name=stall_timeout_ms,json=stallTimeoutMs,proto3" json:"stall_timeout_ms,omitempty"`
@@ -461,7 +463,8 @@ type RecordFilter struct {
 	PartitionKeys []string `protobuf:"bytes,1,rep,name=partition_keys,json=partitionKeys,proto3" json:"partition_keys,omitempty"`
 	// It has all of these headers.
 	Headers []*RecordHeader `protobuf:"bytes,2,rep,name=headers,proto3" json:"headers,omitempty"`
-	// It matches one of up to 5 [JSON patterns](docs/guides/consuming.md#filter-records).
+	// It matches one of up to 5
+	// [JSON patterns](docs/guides/consuming.md#filter-records).
 	Patterns      []string `protobuf:"bytes,3,rep,name=patterns,proto3" json:"patterns,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -629,7 +632,8 @@ type ShardProgress struct {
 	// The [position](docs/guides/grpc.md#positions) up to which all records are
 	// processed.
 	Position string `protobuf:"bytes,3,opt,name=position,proto3" json:"position,omitempty"`
-	// With `manual_checkpoints`, the position to store.
+	// With `manual_checkpoints`, the position to store. It counts only up to
+	// `position`.
 	Checkpoint string `protobuf:"bytes,4,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"`
 	// The client has stopped processing the shard. The node stores the
 	// checkpoint, releases the lease and sends `lost`.
@@ -740,7 +744,8 @@ type Output struct {
 	Headers []*RecordHeader `protobuf:"bytes,5,rep,name=headers,proto3" json:"headers,omitempty"`
 	// A hash key that selects the shard instead of the partition key's hash.
 	ExplicitHashKey string `protobuf:"bytes,6,opt,name=explicit_hash_key,json=explicitHashKey,proto3" json:"explicit_hash_key,omitempty"`
-	// Makes it a [dead letter](docs/guides/consumer-groups.md#retries-and-dead-letters),
+	// Makes it a
+	// [dead letter](docs/guides/consumer-groups.md#retries-and-dead-letters),
 	// and says why the input could not be processed.
 	Error *string `protobuf:"bytes,7,opt,name=error,proto3,oneof" json:"error,omitempty"`
 	// For a dead letter, how often the input was attempted.
@@ -1220,7 +1225,8 @@ func (x *ShardAssigned) GetPendingState() []byte {
 }
 
 // Consecutive records of one shard. At most one of the three fields for records
-// is set. After a broken call, leave out those that you have processed.
+// is set. After a broken call, leave out those that you have processed. A batch
+// without records tells the lag of a quiet shard, or passes filtered records.
 type ConsumeBatch struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Only with `accepts_blocks`: records as they are stored.
@@ -1455,7 +1461,8 @@ type ShardRevoked struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The shard's ID.
 	ShardId string `protobuf:"bytes,1,opt,name=shard_id,json=shardId,proto3" json:"shard_id,omitempty"`
-	// From this time on, by your clock, you must not process the shard.
+	// From this time on, by your clock, you must not process the shard. If an
+	// earlier call has revoked this lease, its deadline still applies instead.
 	DeadlineMs    int64 `protobuf:"varint,2,opt,name=deadline_ms,json=deadlineMs,proto3" json:"deadline_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -1830,8 +1830,8 @@ type WorkerDescription struct {
 	LeaseCount int32 `protobuf:"varint,2,opt,name=lease_count,json=leaseCount,proto3" json:"lease_count,omitempty"`
 	// The sum of the read rates that were reported for its leases.
 	BytesPerSecond uint64 `protobuf:"varint,3,opt,name=bytes_per_second,json=bytesPerSecond,proto3" json:"bytes_per_second,omitempty"`
-	// The shard on which it is [stalled](docs/guides/consumer-groups.md#stalled-workers),
-	// if any.
+	// The shard on which it is
+	// [stalled](docs/guides/consumer-groups.md#stalled-workers), if any.
 	StalledShardId string `protobuf:"bytes,4,opt,name=stalled_shard_id,json=stalledShardId,proto3" json:"stalled_shard_id,omitempty"`
 	// For how long, as of its last heartbeat.
 	StalledMs     int64 `protobuf:"varint,5,opt,name=stalled_ms,json=stalledMs,proto3" json:"stalled_ms,omitempty"`

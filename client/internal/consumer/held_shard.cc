@@ -289,6 +289,8 @@ void HeldShard::CheckpointLater(absl::string_view position) {
   const absl::MutexLock lock(&mu_);
   if (position <= report_.checkpoint()) return;
   report_.set_checkpoint(std::string(position));
+  // The node stores no checkpoint beyond the position.
+  if (position > report_.position()) report_.set_position(report_.checkpoint());
   has_news_ = true;
 }
 

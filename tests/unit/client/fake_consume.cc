@@ -137,7 +137,9 @@ class FakeTrireme::ConsumeCall {
       if (held_[id].awaits_start) Hold(id, report.position());
       held_[id].processed = report.position();
       const v1::ShardPosition at = CheckpointOfText(
-          open_.manual_checkpoints() ? report.checkpoint() : report.position());
+          open_.manual_checkpoints()
+              ? std::min(report.checkpoint(), report.position())
+              : report.position());
       if (at.kind() != v1::ShardPosition::KIND_UNSPECIFIED)
         CheckpointOf(id) = at;
       fake_.outputs_.insert(fake_.outputs_.end(), report.outputs().begin(),
