@@ -64,6 +64,9 @@ func (c *Client) work(ctx context.Context, r *reader, stream, group string, give
 	o.WorkerID = cmp.Or(o.WorkerID, fmt.Sprintf("%s-%d-%s", host, os.Getpid(), rand.Text()[:16]))
 	o.LeaseDuration = cmp.Or(o.LeaseDuration, 10*time.Second)
 	o.RetryBackoff = cmp.Or(o.RetryBackoff, 100*time.Millisecond)
+	if o.DeadLetterStream != "" {
+		o.MaxAttempts = cmp.Or(o.MaxAttempts, 3)
+	}
 	o.StallTimeout = cmp.Or(o.StallTimeout, 20*time.Minute)
 	switch {
 	case group == "":

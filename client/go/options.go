@@ -72,7 +72,8 @@ type ConsumerOptions struct {
 	// OnLeaseLost is called when a lease ends without a hand-off, after the handler
 	// has returned.
 	OnLeaseLost func(shardID string)
-	// MaxAttempts is how often a failing handler gets a record. The default is 1.
+	// MaxAttempts is how often a failing handler gets a record. The default is 1,
+	// or 3 with a DeadLetterStream.
 	MaxAttempts int
 	// RetryBackoff is the pause after the first attempt. It doubles after each further
 	// one, up to 64 times its length. The default is 100 milliseconds.
