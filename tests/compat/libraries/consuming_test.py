@@ -82,7 +82,7 @@ class RelayTest(ConsumingCase):
             relays[name] = self.start(user, name, *words)
             self.root.text("shard split", (source, target)[shard % 2], shard)
             keep_busy()
-        self.stop(relays.pop("go"))
+        self.stop(relays.pop("cpp"))
         feed()
         self.cluster.nodes[0].kill()
         self.cluster.nodes[0].start()

@@ -176,38 +176,37 @@ class ReadersTest(ReaderTestCase, BackupTestCase):
         self.put_texts("kept")
         before_split = self.back_up()
         with self.client.subscriber(self.stream) as subscriber:
-            next(subscriber)
+            last_of_parent = next(subscriber).position
             self.split()
             self.put_texts("lost")
             next(subscriber)
             seen_closing = subscriber.positions()
         self.put_texts("late")
         found_closed = [json.loads(saved) for _, saved in self.resume(seen_closing, 1)]
-        self.assertEqual(found_closed[0], found_closed[1])
+        for positions in found_closed:
+            self.assertEqual(positions[shard_id(0)], seen_closing[shard_id(0)])
         of_release_0_4 = {**seen_closing, shard_id(0): "end"}
         self.assert_resumes(of_release_0_4, "late")
         self.back_up()
         self.restore()
-        self.assert_resumes(
-            found_closed[0] | {shard_id(2): seen_closing[shard_id(2)]}, "late"
-        )
+        self.assert_resumes(seen_closing, "late")
 
         self.restore("--run", before_split)
         self.put_texts("new")
         self.assert_rejected(of_release_0_4)
-        self.assert_rejected(found_closed[0])
-        self.assert_resumes(seen_closing, "new")
+        self.assert_rejected(seen_closing)
+        unfinished = {**seen_closing, shard_id(0): last_of_parent}
+        self.assert_resumes(unfinished, "new")
         skipped = []
-        options = {"positions": seen_closing, "on_records_expired": skipped.append}
+        options = {"positions": unfinished, "on_records_expired": skipped.append}
         texts_of(self.client.subscriber(self.stream, idle_timeout=0, **options))
         self.assertIn(shard_id(2), skipped)
         self.split()
-        self.assert_rejected(found_closed[0])
-        self.assert_resumes(seen_closing, "new")
+        self.assert_rejected(seen_closing)
 
         self.delete(self.stream)
         self.client.create_stream(self.stream)
-        self.assert_rejected(seen_closing, "did not come from this stream")
+        self.assert_rejected(unfinished, "did not come from this stream")
 
     def test_a_users_zstd_frame_arrives_as_it_was_put(self):
         frame = bytes.fromhex("28b52ffd2003190000636363")  # A raw block with "ccc".
