@@ -36,16 +36,6 @@ func (b *batch) runs() iter.Seq[[]pendingRecord] {
 	}
 }
 
-func (b *batch) needs() support {
-	switch {
-	case b.hasHeaders:
-		return supportsHeaders
-	case b.layout != nil:
-		return supportsEncoding
-	}
-	return supportsColumns
-}
-
 func isRetried(code string) bool {
 	switch code {
 	case "InternalFailure", "LimitExceededException", outOfOrder, "ProvisionedThroughputExceededException":

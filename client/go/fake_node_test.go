@@ -3,10 +3,12 @@ package trireme
 import (
 	"context"
 	"fmt"
+	"io"
 	"log/slog"
 	"math/big"
 	"net"
 	"strconv"
+	"sync/atomic"
 	"testing"
 
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
@@ -25,7 +27,8 @@ type fakeNode struct {
 	pb.UnimplementedConsumersServer
 
 	shards  int
-	isOld   func() bool // Whether it runs release 0.4. Nil: never.
+	isMixed func() bool  // Whether any node runs release 0.4. Nil: never.
+	asked   atomic.Int32 // The streaming calls without a request.
 	put     func(*pb.PutRecordsRequest) error
 	consume func(*pb.ConsumeOpen, pb.Consumers_ConsumeServer) error
 	log     *slog.Logger
@@ -90,14 +93,19 @@ func (n *fakeNode) PutRecords(_ context.Context, request *pb.PutRecordsRequest) 
 	return response, nil
 }
 
+// PutRecordsStream sends its headers only with its first response or its status, as nginx does.
 func (n *fakeNode) PutRecordsStream(call pb.Records_PutRecordsStreamServer) error {
-	headers := metadata.Pairs("trireme-batched-records", "5000")
-	if n.isOld == nil || !n.isOld() {
-		headers.Set("trireme-encoded-records", "1")
+	headers := metadata.Pairs("trireme-encoded-records", "zstd")
+	if n.isMixed == nil || !n.isMixed() {
+		headers.Set("trireme-stores-headers", "1")
 	}
-	_ = call.SendHeader(headers) // If it fails, so does Recv.
-	for {
+	_ = call.SetHeader(headers) // If it fails, so does Recv.
+	for isEmpty := true; ; isEmpty = false {
 		request, err := call.Recv()
+		if err == io.EOF && isEmpty {
+			n.asked.Add(1)
+			return nil
+		}
 		if err != nil {
 			return err
 		}

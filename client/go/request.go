@@ -108,13 +108,13 @@ func (r *request) addRun(w *wave, shard *openShard, records []pendingRecord, ear
 	})
 }
 
-// finish gives the runs the form that the node takes. Any goroutine can call it.
-func (r *request) finish(node support, c *compressor) {
+// finish gives the runs the form that all nodes take. Any goroutine can call it.
+func (r *request) finish(isUpgraded bool, c *compressor) {
 	for _, run := range r.message.Batches {
-		if node == supportsColumns {
-			toColumns(run)
-		} else {
+		if isUpgraded {
 			c.compress(run)
+		} else {
+			toColumns(run)
 		}
 	}
 }

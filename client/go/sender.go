@@ -3,6 +3,7 @@ package trireme
 import (
 	"context"
 	"crypto/rand"
+	"io"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -17,6 +18,7 @@ import (
 const (
 	inFlightMax    = 16
 	shardsPeriod   = time.Minute
+	askPeriod      = time.Minute // While not all nodes are upgraded.
 	putTimeout     = 10 * time.Second
 	releaseTimeout = 2 * time.Second
 	putCallLife    = 5 * time.Minute // Far less than the life of its token.
@@ -24,15 +26,6 @@ const (
 	numberWindow = 1 << 16
 	// The limit of every stream is higher, and so is nginx's default for a request.
 	streamedBytesMax = 768 << 10
-)
-
-// support is what the nodes are known to take. Each value includes the lower ones.
-type support int
-
-const (
-	supportsColumns  support = iota // As release 0.4 does.
-	supportsEncoding                // The node of the last streaming call has said so.
-	supportsHeaders                 // Some were written, so all nodes are upgraded.
 )
 
 // sender sends a producer's batches (docs/internals/client-libraries.md#the-producer).
@@ -44,13 +37,15 @@ type sender struct {
 	batcher    batcher
 	batches    []*batch
 	compressor *compressor
-	support    support
 	retries    *retries
 	uploads    uploads
 	progressAt time.Time
 	lastError  *Error // Since the last progress.
 	// A request had no clear outcome, so it may still arrive at any time.
 	hasLostRequest bool
+	// A node has said that all nodes take encoded records and headers.
+	isUpgraded bool
+	askedAt    time.Time
 
 	isBusy, isResharded chan struct{}
 	layout              atomic.Pointer[layout]
@@ -192,53 +187,59 @@ func (s *sender) settle(b *batch, response *pb.PutRecordsResponse) *Error {
 	return failure
 }
 
-// openStream opens a streaming call, and learns what its node supports.
 func (s *sender) openStream(ctx context.Context) (*stream, *Error) {
-	call, failure := s.producer.client.open(ctx, forUploads, &pb.Records_ServiceDesc.Streams[0],
+	return s.producer.client.open(ctx, forUploads, &pb.Records_ServiceDesc.Streams[0],
 		pb.Records_PutRecordsStream_FullMethodName)
-	if failure != nil {
-		return nil, failure
-	}
-	var headers metadata.MD
-	failure = s.uploads.watch(call, 0, func() error {
-		if headers, _ = call.Header(); headers == nil {
-			return call.RecvMsg(new(pb.PutRecordsResponse)) // It gets the call's error.
-		}
-		return nil
-	})
-	if failure != nil {
-		if failure.isUnknown() { // No record was sent.
-			failure = &Error{Reason: notConnected, Message: failure.Message, kind: ErrUnavailable, canRetry: true}
-		}
-		return nil, failure
-	}
-	if s.support = max(s.support, supportsEncoding); headers["trireme-encoded-records"] == nil {
-		s.support = supportsColumns
-	}
-	return call, nil
 }
 
-// putRecords sends no deadline, because a node that is cut off from the others
-// would wait for all of it. To ask what the node supports takes a round trip.
-func (s *sender) putRecords(ctx context.Context, b *batch, mustAsk bool, response *pb.PutRecordsResponse) *Error {
-	var call *stream
-	var failure *Error
-	if mustAsk {
-		call, failure = s.openStream(ctx)
-	} else {
-		call, failure = s.producer.client.open(ctx, forUploads, &grpc.StreamDesc{},
-			pb.Records_PutRecords_FullMethodName)
-	}
+func (s *sender) isTimeToAsk() bool {
+	return !s.isUpgraded && time.Since(s.askedAt) >= askPeriod
+}
+
+// ask learns whether all nodes are upgraded. It uses an empty call, because nginx
+// holds back the response headers until a response or the status follows.
+func (s *sender) ask(ctx context.Context) *Error {
+	call, failure := s.openStream(ctx)
 	if failure != nil {
 		return failure
 	}
 	defer call.end(nil)
-	if b.hasHeaders && s.support == supportsColumns {
-		return newError("ResourceInUseException", "the record has headers, which the node at "+call.address+
-			" cannot store; upgrade all nodes to release 0.5 or later")
+	_ = call.CloseSend() // RecvMsg gets the call's error.
+	var headers metadata.MD
+	failure = s.uploads.watch(call, 0, func() error {
+		headers, _ = call.Header()
+		if err := call.RecvMsg(new(pb.PutRecordsResponse)); err != io.EOF {
+			return err
+		}
+		return nil
+	})
+	if failure == nil {
+		s.isUpgraded, s.askedAt = headers["trireme-stores-headers"] != nil, time.Now()
+	} else if failure.isUnknown() { // No record was sent.
+		failure = &Error{Reason: notConnected, Message: failure.Message, kind: ErrUnavailable, canRetry: true}
 	}
+	return failure
+}
+
+// putRecords sends no deadline, because a node that is cut off from the others
+// would wait for all of it.
+func (s *sender) putRecords(ctx context.Context, b *batch, response *pb.PutRecordsResponse) *Error {
+	if b.hasHeaders && !s.isUpgraded || b.layout != nil && s.isTimeToAsk() {
+		if failure := s.ask(ctx); failure != nil {
+			return failure
+		}
+	}
+	if b.hasHeaders && !s.isUpgraded {
+		return newError("ResourceInUseException", "cannot write a record with headers, because not all "+
+			"nodes are known to run release 0.5 or later; upgrade them first")
+	}
+	call, failure := s.producer.client.open(ctx, forUploads, &grpc.StreamDesc{}, pb.Records_PutRecords_FullMethodName)
+	if failure != nil {
+		return failure
+	}
+	defer call.end(nil)
 	request := s.newRequest(b, newPredecessors())
-	request.finish(s.support, s.compressor)
+	request.finish(s.isUpgraded, s.compressor)
 	bytes := proto.Size(request.message)
 	_ = request.send(call) // It does not block, and await gets its error.
 	return s.uploads.await(call, response, bytes)
@@ -254,14 +255,11 @@ func (s *sender) sendAlone(ctx context.Context, b *batch) bool {
 		return false
 	}
 	var response pb.PutRecordsResponse
-	mustAsk := s.support < b.needs()
-	failure := s.putRecords(ctx, b, mustAsk, &response)
+	wasUpgraded := s.isUpgraded
+	failure := s.putRecords(ctx, b, &response)
 	if failure != nil {
-		s.support = supportsColumns // The next attempt may reach another node.
+		s.isUpgraded, s.askedAt = false, time.Time{} // The next attempt asks again.
 	} else if failure = s.settle(b, &response); failure == nil {
-		if b.hasHeaders && response.FailedRecordCount == 0 {
-			s.support = supportsHeaders
-		}
 		return response.EnforcesOrder
 	}
 	b.mayBeWritten = b.mayBeWritten || failure.isUnknown()
@@ -276,7 +274,7 @@ func (s *sender) sendAlone(ctx context.Context, b *batch) bool {
 		s.retries.pause(ctx, failure)
 	case failure.Is(ErrInUse) && b.hasHeaders:
 		s.batches = slices.Replace(s.batches, 0, 1, b.giveUpHeaders(failure)...)
-	case failure.Is(ErrInvalidArgument) && b.layout != nil && !mustAsk:
+	case failure.Is(ErrInvalidArgument) && b.layout != nil && wasUpgraded:
 		// A node of release 0.4 finds encoded records malformed, so the next attempt asks.
 	default:
 		b.giveUp(failure)
@@ -290,7 +288,7 @@ func (s *sender) nextForStream(inFlight int) *batch {
 	case b == nil || len(b.records) == 0 || b.records[len(b.records)-1].number-s.oldestNumber() >= numberWindow:
 		return nil
 	// A record that is too large, or has headers too early, would fail the whole call.
-	case b.bytes > streamedBytesMax || b.hasHeaders && s.support < supportsHeaders:
+	case b.bytes > streamedBytesMax || b.hasHeaders && !s.isUpgraded:
 		return nil
 	// Predecessors keep the order only among batches of one layout, whose shards are open.
 	case b.layout != nil && b.layout.isStale || b.layout != s.batches[0].layout:
@@ -301,7 +299,7 @@ func (s *sender) nextForStream(inFlight int) *batch {
 
 // sendMany returns once nothing is in flight. After a failure, it sends no more.
 func (s *sender) sendMany(ctx context.Context) {
-	if s.nextForStream(0) == nil {
+	if s.nextForStream(0) == nil || s.isTimeToAsk() && s.ask(ctx) != nil {
 		return
 	}
 	call, failure := s.openStream(ctx)
@@ -351,9 +349,9 @@ func (s *sender) sendMany(ctx context.Context) {
 
 // finishConcurrently lets the requests in flight be compressed on several cores.
 func (s *sender) finishConcurrently(r *request) <-chan *request {
-	finished, node := make(chan *request, 1), s.support
+	finished, isUpgraded := make(chan *request, 1), s.isUpgraded
 	go func() {
-		r.finish(node, s.compressor)
+		r.finish(isUpgraded, s.compressor)
 		finished <- r
 	}()
 	return finished

@@ -22,7 +22,9 @@ import (
 // cluster is a producer whose node keeps what it gets. Its stream has two shards.
 type cluster struct {
 	*Producer
-	isOld, rejectsHeaders, losesNext atomic.Bool
+	node *fakeNode
+	// With isOld, puts reach a node of release 0.4. Another node says whether it isMixed.
+	isMixed, isOld, rejectsHeaders, losesNext atomic.Bool
 
 	mu      sync.Mutex
 	stored  map[string][]Message // By key.
@@ -33,8 +35,8 @@ type cluster struct {
 
 func newCluster(t *testing.T, options *ProducerOptions) *cluster {
 	c := &cluster{stored: map[string][]Message{}, numbers: map[string]string{}, forms: map[string]int{}}
-	node := &fakeNode{shards: 2, isOld: c.isOld.Load, put: c.store, log: slog.New(slog.DiscardHandler)}
-	c.Producer = node.connect(t).NewProducer("s", options)
+	node := &fakeNode{shards: 2, isMixed: c.isMixed.Load, put: c.store, log: slog.New(slog.DiscardHandler)}
+	c.node, c.Producer = node, node.connect(t).NewProducer("s", options)
 	listed, _ := node.ListShards(t.Context(), nil)
 	c.sender.layout.Store(layoutOf(listed))
 	return c
@@ -173,11 +175,11 @@ func TestASmallPutHasItsHeaders(t *testing.T) {
 
 func TestOnlyRecordsWithHeadersFailDuringAnUpgrade(t *testing.T) {
 	c := newCluster(t, nil)
-	c.rejectsHeaders.Store(true)
+	c.isMixed.Store(true)
 	// The producer moves between the nodes without noticing, as behind a load balancer.
 	for _, isOld := range []bool{true, false, true} {
 		c.isOld.Store(isOld)
-		if forms := c.expect(t, numbered(9000), nil); (forms["columns"] > 0) != isOld {
+		if forms := c.expect(t, numbered(9000), nil); forms["columns"] == 0 {
 			t.Error(isOld, forms)
 		}
 		c.expect(t, withSomeHeaders(numbered(9000)), ErrInUse)
@@ -185,8 +187,32 @@ func TestOnlyRecordsWithHeadersFailDuringAnUpgrade(t *testing.T) {
 		c.expect(t, numbered(1000), nil)
 	}
 	c.isOld.Store(false)
-	c.rejectsHeaders.Store(false)
+	c.isMixed.Store(false)
 	c.expect(t, withSomeHeaders(numbered(9000)), nil)
+}
+
+func TestRejectedEncodedRecordsAreSentAgainAsColumns(t *testing.T) {
+	c := newCluster(t, nil)
+	c.expect(t, numbered(9000), nil)
+	c.isMixed.Store(true)
+	c.isOld.Store(true)
+	c.expect(t, numbered(9000), nil)
+}
+
+func TestAProducerDoesNotAskBeforeEachBatch(t *testing.T) {
+	for _, isMixed := range []bool{false, true} {
+		c := newCluster(t, nil)
+		c.isMixed.Store(isMixed)
+		for range 3 {
+			c.expect(t, numbered(11_000), nil)
+			if !isMixed {
+				c.expect(t, withSomeHeaders(numbered(2)), nil)
+			}
+		}
+		if asked := c.node.asked.Load(); asked != 1 {
+			t.Error(isMixed, asked)
+		}
+	}
 }
 
 func TestRecordsThatMayStillArriveAreGivenUpBeforeLaterOnesAreSent(t *testing.T) {

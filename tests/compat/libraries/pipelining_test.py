@@ -4,6 +4,7 @@ A scripted node gives the responses that real nodes give only in rare races.
 """
 
 import concurrent.futures
+import itertools
 import subprocess
 import sys
 import threading
@@ -54,9 +55,11 @@ class Node(records_pb2_grpc.RecordsServicer, streams_pb2_grpc.StreamsServicer):
         return self.respond(request, context)
 
     def PutRecordsStream(self, requests, context):
-        context.send_initial_metadata([("trireme-encoded-records", "1")])
+        # As behind nginx, no headers come before a request or the end of the call.
+        first = list(itertools.islice(requests, 1))
+        context.send_initial_metadata([("trireme-stores-headers", "1")])
         self.has_backlog.wait()
-        return self.responses_to(requests, context)
+        return self.responses_to(itertools.chain(first, requests), context)
 
     def respond(self, request, context):
         return response_to(request)

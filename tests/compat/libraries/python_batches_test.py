@@ -106,7 +106,9 @@ class Node(records_pb2_grpc.RecordsServicer, streams_pb2_grpc.StreamsServicer):
     def __init__(self, shards=4):
         self.shards = [[] for _ in range(shards)]
         self.is_of_release_0_4 = False
+        self.is_mixed = False  # Another node runs release 0.4.
         self.takes_headers = True
+        self.asked = 0  # The streaming calls without a request.
         self.loses_responses = 0
         self.requests, self.places, self.lock = [], {}, threading.Lock()
 
@@ -114,8 +116,14 @@ class Node(records_pb2_grpc.RecordsServicer, streams_pb2_grpc.StreamsServicer):
         return listing_of(len(self.shards))
 
     def PutRecordsStream(self, requests, context):
-        names = () if self.is_of_release_0_4 else ("trireme-encoded-records",)
+        # As behind nginx, no headers come before a request or the end of the call.
+        first = list(itertools.islice(requests, 1))
+        self.asked += not first
+        names = [] if self.is_of_release_0_4 else ["trireme-encoded-records"]
+        if names and not self.is_mixed:
+            names.append("trireme-stores-headers")
         context.send_initial_metadata([(name, "1") for name in names])
+        requests = itertools.chain(first, requests)
         return (self.PutRecords(request, context) for request in requests)
 
     def PutRecords(self, request, context):
@@ -157,7 +165,7 @@ class Node(records_pb2_grpc.RecordsServicer, streams_pb2_grpc.StreamsServicer):
         return Stored(entry.partition_key, entry.data, pairs)
 
     def records_of(self, batch, context):
-        if not self.is_of_release_0_4:
+        if batch.record_count and not self.is_of_release_0_4:
             names = "record_count", "compression", "encoded_records"
             fields = {name: getattr(batch, name) for name in names}
             return contents_of(unpacked(block_of([], **fields)))
@@ -308,8 +316,29 @@ class ProducerTest(NodeTestCase):
 
     def test_only_records_with_headers_fail_until_all_nodes_are_upgraded(self):
         self.start()
-        self.node.takes_headers = False
+        self.node.is_mixed = True
         self.assert_only_headers_fail(numbered(11_000, every_with_headers=3))
+        # A load balancer could have passed these requests to the older node.
+        self.assertFalse(any(batch.encoded_records for batch in self.node.batches()))
+        self.node.is_mixed = False
+        records = numbered(3, every_with_headers=2)
+        self.assert_stored(records, self.put(records))
+
+    def test_the_status_of_an_empty_call_does_not_overtake_its_headers(self):
+        self.start()
+        records = numbered(2, every_with_headers=2)
+        for _ in range(100):
+            self.producer._sender._uplink.forget_upgrade()
+            self.assert_stored(records, self.put(records))
+
+    def test_a_producer_does_not_ask_before_each_batch(self):
+        for is_mixed in (False, True):
+            self.start()
+            self.node.is_mixed = is_mixed
+            for count in (11_000, 2, 1_000, 2):
+                records = numbered(count, every_with_headers=0 if is_mixed else 2)
+                self.assert_stored(records, self.put(records))
+            self.assertEqual(self.node.asked, 1)
 
     def test_records_that_may_still_arrive_are_given_up_before_later_ones_go(self):
         self.start()

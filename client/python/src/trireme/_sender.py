@@ -79,7 +79,6 @@ class Sender:
         self._batches = collections.deque[PutBatch]()
         self._in_flight = 0  # On the streaming call; they are the oldest batches.
         self._is_ordered = False  # That call's node has said that it keeps the order.
-        self._takes_headers = False  # The cluster has accepted a request with some.
         self._retries = Retries(f"a put to {stream}")
         self._progress_at = 0.0
         self._last_error: Error | None = None  # Since the last progress.
@@ -171,7 +170,7 @@ class Sender:
         self, batch: PutBatch, last_numbers: LastNumbers
     ) -> pb.PutRecordsRequest:
         request = self._new_request()
-        fill = self._compressor.fill if self._uplink.takes_encoded else fill_columns
+        fill = self._compressor.fill if self._uplink.is_upgraded else fill_columns
         batch.fill_compactly(request, last_numbers, fill)
         return request
 
@@ -211,18 +210,23 @@ class Sender:
         return error
 
     async def _put(self, batch: PutBatch) -> bytes:
-        """Only a streaming call tells what its node takes, after a round trip."""
         uplink, has_headers = self._uplink, batch.has_headers()
         if not has_headers and (batch.is_small() or not batch.layout):
             batch.fill(request := self._new_request(), {})
             return await uplink.call(_PUT, request)
-        if batch.layout and uplink.takes_encoded:
+        if batch.layout and uplink.is_upgraded:
             # A node of release 0.4 rejects encoded records as an empty batch.
             with contextlib.suppress(InvalidArgumentError):
                 return await uplink.call(_PUT, self._compact_request(batch, {}))
-        return await uplink.put(
-            lambda: self._compact_request(batch, {}).SerializeToString(), has_headers
-        )
+            uplink.forget_upgrade()
+        await uplink.ask(is_urgent=has_headers)
+        if has_headers and not uplink.is_upgraded:
+            raise InUseError(
+                "ResourceInUseException",
+                "cannot write a record with headers, because not all nodes are known "
+                "to run release 0.5 or later; upgrade them first",
+            )
+        return await uplink.call(_PUT, self._compact_request(batch, {}))
 
     async def _send_alone(self, batch: PutBatch) -> bool:
         """Returns whether it has succeeded, and many may be in flight."""
@@ -236,15 +240,14 @@ class Sender:
             try:
                 response = pb.PutRecordsResponse.FromString(await self._put(batch))
                 batch.may_be_written = was_unknown
-                self._takes_headers |= batch.has_headers()
                 if not (error := self._settle(batch, response)):
                     return response.enforces_order
             except Error as failure:
                 error = failure
+                self._uplink.forget_upgrade()
                 is_unknown = isinstance(error, OutcomeUnknownError)
                 batch.may_be_written = was_unknown or is_unknown
             if isinstance(error, InUseError) and batch.has_headers():
-                self._takes_headers = False
                 self._batches.popleft()
                 self._batches.extendleft(reversed(batch.give_up_headers(error)))
                 return False
@@ -266,8 +269,7 @@ class Sender:
         if not (batch and batch.size <= BATCH_BYTES_MAX and batch.parts):
             return None
         # So would headers, until all nodes are upgraded.
-        takes_headers = self._takes_headers and self._uplink.takes_encoded
-        if not takes_headers and batch.has_headers():
+        if not self._uplink.is_upgraded and batch.has_headers():
             return None
         # A node rejects a closed shard's records while their predecessor is in flight.
         if batch.layout and batch.layout is not self._batcher.layout:
@@ -299,6 +301,7 @@ class Sender:
                 self._in_flight += 1
                 await call.write(data)
 
+        await self._uplink.ask()
         async with self._uplink.put_stream() as (node, call):
             writer = asyncio.create_task(write(call))
             try:

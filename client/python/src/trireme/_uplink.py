@@ -6,17 +6,20 @@ size, and probes tell a frozen node from a slow link.
 
 import asyncio
 import contextlib
+import math
 import time
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator
 from typing import Any
 
+import grpc
 from google.protobuf.message import Message
 
 from trireme._connection import LARGE_BYTES, Connection, without_frames
-from trireme._errors import InUseError, unknown
+from trireme._errors import unknown
 
 _PUT_STREAM = "/trireme.v1.Records/PutRecordsStream"
-_ENCODED_HEADER = "trireme-encoded-records"
+_UPGRADED_HEADER = "trireme-stores-headers"
+_ASK_INTERVAL_SECONDS = 60  # While not all nodes are upgraded.
 _BASE_SECONDS = 10
 # The allowance, in seconds for each byte.
 _FIRST_ALLOWANCE = 64e-6
@@ -34,8 +37,9 @@ class Uplink:
         self._allowance = _FIRST_ALLOWANCE
         # The seconds of the longest large request that did not reach its time limit.
         self.longest = 0.0
-        # What the node of the last streaming call has said. Release 0.4 does not.
-        self.takes_encoded = False
+        # A node has said that all nodes take encoded records and headers.
+        self.is_upgraded = False
+        self._asked_at = -math.inf
 
     async def call(self, method: str, request: Message) -> bytes:
         return await without_frames(self._call(method, request.SerializeToString()))
@@ -49,36 +53,33 @@ class Uplink:
                 response: bytes = await start(data, metadata=connection.metadata())
         return response
 
-    async def put(self, serialize: Callable[[], bytes], has_headers: bool) -> bytes:
-        """Sends one request, which it makes once `takes_encoded` is certain."""
-        return await without_frames(self._put(serialize, has_headers))
+    async def ask(self, *, is_urgent: bool = False) -> None:
+        """Updates `is_upgraded`, unless it is true or the last response is recent."""
+        is_due = is_urgent or time.monotonic() >= self._asked_at + _ASK_INTERVAL_SECONDS
+        if is_due and not self.is_upgraded:
+            self.is_upgraded = await without_frames(self._ask())
+            self._asked_at = time.monotonic()
 
-    async def _put(self, serialize: Callable[[], bytes], has_headers: bool) -> bytes:
-        async with self.put_stream() as (node, call):
-            data = serialize() if self.takes_encoded or not has_headers else b""
-            async with self.awaiting(node, len(data)):
-                # If the call has failed, the read raises its error.
-                with contextlib.suppress(asyncio.InvalidStateError):
-                    await (call.write(data) if data else call.done_writing())
-                if data:
-                    return await self.read(call)
-                await call.read()
-        raise InUseError(
-            "ResourceInUseException",
-            "the node runs release 0.4, which cannot store headers; upgrade all nodes, "
-            "or put the record without headers",
-        )
+    async def _ask(self) -> bool:
+        """nginx holds back response headers until a response or the status follows."""
+        async with self.put_stream() as (node, call), self.awaiting(node, 0):
+            # gRPC drops the headers if the call ends before it has begun to read them.
+            await call.wait_for_connection()
+            with contextlib.suppress(grpc.aio.InternalError):
+                await call.done_writing()
+            await call.read()  # It raises the call's error.
+            return _UPGRADED_HEADER in await call.initial_metadata()
+
+    def forget_upgrade(self) -> None:
+        self.is_upgraded, self._asked_at = False, -math.inf
 
     @contextlib.asynccontextmanager
     async def put_stream(self) -> AsyncIterator[tuple[int, Any]]:
-        """Yields the node and the call, after its response headers have come."""
+        """Yields the node and the call."""
         async with self._connection.borrow(for_upload=True) as (node, channel):
             start: Any = channel.stream_stream(_PUT_STREAM)
             call = start(metadata=self._connection.metadata())
             try:
-                async with self.awaiting(node, 0):
-                    headers = await call.initial_metadata()
-                self.takes_encoded = _ENCODED_HEADER in headers
                 yield node, call
             finally:
                 call.cancel()
