@@ -67,8 +67,7 @@ GroupMember::GroupMember(std::shared_ptr<ConsumeScope> scope,
     : member_(std::make_shared<Membership>(std::move(scope), std::move(feeds))),
       scope_(*member_->scope),
       commits_(std::make_shared<LeaseCommits>(member_)),
-      stalls_(&scope_),
-      heard_at_(scope_.Now()) {}
+      stalls_(&scope_) {}
 
 Task<absl::Status> GroupMember::Open(int64_t clock_ms) {
   clock_ms_ = clock_ms;

@@ -67,7 +67,8 @@ class GroupMember : public ShardSource,
   int64_t clock_ms_ = 0;  // Of the client's last message.
   // The same of the last heartbeat that had a response.
   std::optional<int64_t> confirmed_clock_ms_;
-  absl::Duration heard_at_;
+  // Of its last report. A delayed call, whose client is gone, never gets one.
+  absl::Duration heard_at_ = -absl::InfiniteDuration();
   absl::Duration heartbeat_at_;
   // After a stall, the worker takes no shards until then.
   absl::Duration declines_until_ = -absl::InfiniteDuration();

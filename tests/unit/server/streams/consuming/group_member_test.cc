@@ -85,6 +85,13 @@ TEST_F(GroupMemberTest, DoesNotRenewTheLeasesOfASilentClient) {
   EXPECT_THAT(other.Data(), ElementsAre("a", "b", "c"));
 }
 
+TEST_F(GroupMemberTest, ACallWithoutAnyReportSendsOnlyItsFirstHeartbeat) {
+  Silence(calls_.emplace_back(&node_, Worker("gone")));
+  Pass(absl::Seconds(1));
+  ASSERT_NE(FirstLease().owner, 0);
+  EXPECT_EQ(Group().workers.begin()->second.heartbeats, 1);
+}
+
 TEST_F(GroupMemberTest, OnlyAnotherProcessReplacesAWorker) {
   node_.FinishUpgrade();
   const v1::ConsumeOpen open = Worker("w");
