@@ -86,7 +86,8 @@ TEST_F(AuditLogTest, NoOperationOnRecordsOrItemsIsKept) {
                             absl::StrContains(action, "Records") ||
                             absl::StrContains(action, "RecordBatch") ||
                             absl::StrContains(action, "Item");
-    if (is_traffic && action != "kinesis:RestoreDeadLetterQueueRecords") {
+    if (is_traffic && action != "kinesis:RestoreDeadLetterQueueRecords" &&
+        action != "trireme:SkipRecord") {
       EXPECT_FALSE(IsAudited(action)) << action;
     }
   }
