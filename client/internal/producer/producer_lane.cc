@@ -318,7 +318,7 @@ bool ProducerLane::SendUntilBroken(const Endpoint& endpoint, Call& call) {
   while (AwaitTurn() && &Destination() == &endpoint) {
     Sent sent = TakeRequest();
     if (sent.count == 0) continue;
-    const BatchForm form = FormFor(sent, call);
+    const BatchForm form = FormFor(sent, endpoint, call);
     sent.Fill(shared_, form, call.request());
     sent.OnSending(shared_);
     const bool withholds = sent.has_headers && !form.is_encoded;
@@ -365,14 +365,25 @@ LaneRequest ProducerLane::TakeRequest() {
 }
 
 // Every node takes the older form, so a small request waits for no round trip.
-BatchForm ProducerLane::FormFor(const Sent& sent, Call& call) {
+BatchForm ProducerLane::FormFor(const Sent& sent, const Endpoint& endpoint,
+                                Call& call) {
   BatchCompressor* const compressor =
       compressor_.has_value() ? &*compressor_ : nullptr;
-  absl::Duration wait;
-  if (compressor != nullptr && compressor->Takes(sent.bytes))
-    wait = kMetadataWait;
-  if (sent.has_headers) wait = absl::InfiniteDuration();
-  return {call.TakesEncoded(wait), compressor};
+  const bool waits = sent.has_headers ||
+                     (compressor != nullptr && compressor->Takes(sent.bytes));
+  std::optional<bool> takes =
+      call.TakesEncoded(waits ? kMetadataWait : absl::ZeroDuration());
+  if (takes.has_value() || !sent.has_headers)
+    return {takes.value_or(false), compressor};
+  // With TLS, nginx holds the response headers back until a response follows.
+  grpc::ClientContext limit;
+  limit.set_deadline(absl::ToChronoTime(absl::Now() + kMetadataWait));
+  const grpc::Status asked =
+      CheckTakesHeaders(endpoint, limit, client_.cancellation());
+  if (asked.ok() || asked.error_code() == grpc::FAILED_PRECONDITION)
+    return {asked.ok(), compressor};
+  takes = call.TakesEncoded(absl::InfiniteDuration());
+  return {takes.value_or(false), compressor};
 }
 
 Backlog ProducerLane::Sendable() const {

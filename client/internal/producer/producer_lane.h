@@ -97,7 +97,7 @@ class ProducerLane {
   bool AwaitOrExpire(Condition holds) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // It is empty if there is nothing to send any more.
   Sent TakeRequest();
-  BatchForm FormFor(const Sent& sent, Call& call);
+  BatchForm FormFor(const Sent& sent, const Endpoint& endpoint, Call& call);
   // Records that wait, and nothing has to come before them.
   Backlog Sendable() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // What it lacks to be worth a request whatever is under way.

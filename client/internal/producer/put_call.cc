@@ -20,14 +20,14 @@ void PutCall::ReadMetadata() {
   takes_encoded_ = TakesEncodedRecords(context_);
 }
 
-bool PutCall::TakesEncoded(absl::Duration wait) {
+std::optional<bool> PutCall::TakesEncoded(absl::Duration wait) {
   const auto is_known = [this]() ABSL_SHARED_LOCKS_REQUIRED(mu_) {
     return takes_encoded_.has_value();
   };
   const absl::MutexLock lock(&mu_);
   if (wait > absl::ZeroDuration())
     mu_.AwaitWithTimeout(absl::Condition(&is_known), wait);
-  return takes_encoded_.value_or(false);
+  return takes_encoded_;
 }
 
 bool PutCall::Write(bool is_large) {

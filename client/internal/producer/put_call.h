@@ -32,9 +32,9 @@ class PutCall : public std::enable_shared_from_this<PutCall> {
 
   // The reading thread calls it first. It waits for the response headers.
   void ReadMetadata();
-  // Whether those say that the node takes encoded records. False if they have
+  // Whether those say that the node takes encoded records. Nothing if they have
   // not arrived after `wait`.
-  bool TakesEncoded(absl::Duration wait);
+  std::optional<bool> TakesEncoded(absl::Duration wait);
 
   bool Read(v1::PutRecordsResponse* response) {
     return stream_->Read(response);

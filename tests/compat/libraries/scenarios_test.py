@@ -391,6 +391,12 @@ class ProxyTest(DriverTest, ProxyTestCase):
         with self.nginx_with_defaults(port):
             # Each producer's records exceed nginx's limit for one call.
             self.put_rounds(stream, 1, 500)
+            self.root.text("stream create", "headers", "--wait")
+            for producer in self.start_producers("headers").values():
+                producer.stdin.write("key data name=value\n")
+                self.finish(producer)
+            found = self.root.lines("get", "headers", "--header", "name=value")
+            self.assertEqual(len(found), len(DRIVERS))
             # By default, nginx has too few connections for all workers together.
             for name in DRIVERS:
                 worker = self.start(self.root, name, "consume", stream, name, 10_000, 0)
