@@ -116,7 +116,7 @@ class Consumption {
     }
     // Told by shard.
     if (result.ok() && has_unfinished_) return kExitFailed;
-    if (result.ok()) return kExitOk;
+    if (result.ok()) return ExitCodeOfRead(session_, options_.consumer.reading);
     if (!session_.interrupt().cancelled()) return session_.Fail(result);
     // The signal has only asked for the stop, so it does not explain the error.
     Write("", std::string(result.message()));
@@ -178,12 +178,8 @@ class Consumption {
   void OnNotCheckpointed(uint64_t records) {
     not_checkpointed_ += records;
     // Else others have them again by now.
-    if (IsEnding()) has_unfinished_ = true;
-  }
-  bool IsEnding() const {
-    const client::ReadingOptions& reading = options_.consumer.reading;
-    return session_.interrupt().cancelled() || gave_up_.cancelled() ||
-           reading.until_end || reading.until <= absl::Now();
+    if (session_.interrupt().cancelled() || gave_up_.cancelled())
+      has_unfinished_ = true;
   }
   void GiveUp(const absl::Status& why) {
     {

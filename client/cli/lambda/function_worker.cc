@@ -22,6 +22,7 @@
 #include "client/cli/output/format.h"
 #include "client/cli/output/worker_errors.h"
 #include "client/cli/session/freed_memory.h"
+#include "client/cli/session/reading_options.h"
 #include "client/error.h"
 #include "client/status_macros.h"
 
@@ -434,7 +435,8 @@ int RunFunctionWorker(Session& session, FunctionWorkerOptions options,
     summary = worker.summary();
   }
   if (!summary.empty()) err << summary << "\n" << std::flush;
-  return result.ok() ? static_cast<int>(kExitOk) : session.Fail(result);
+  return result.ok() ? ExitCodeOfRead(session, options.consumer.reading)
+                     : session.Fail(result);
 }
 
 }  // namespace trireme::cli

@@ -9,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/clock.h"
-#include "client/cli/output/exit_code.h"
 #include "client/cli/output/progress.h"
 #include "client/cli/output/worker_errors.h"
 #include "client/cli/records/record_printer.h"
@@ -55,8 +54,6 @@ class Tail {
           << " that the producer wrote again to the right shard\n";
     }
     error_.Update(over.get());
-    if (session_.interrupt().cancelled() && !options_.is_pushed)
-      return absl::CancelledError();
     return error_;
   }
 
@@ -200,7 +197,8 @@ int RunTail(Session& session, const TailOptions& options) {
   KeepFreedMemory();
   const absl::Status status =
       Tail(session, options).Run(**client, std::move(reader));
-  return status.ok() ? static_cast<int>(kExitOk) : session.Fail(status);
+  return status.ok() ? ExitCodeOfRead(session, options.reading)
+                     : session.Fail(status);
 }
 
 void AddTailCommand(CLI::App& app, Session& session) {

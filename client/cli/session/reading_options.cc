@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "client/cli/output/exit_code.h"
 #include "client/cli/output/format.h"
 #include "proto/common/filters/event_filter.h"
 #include "proto/common/text/time_text.h"
@@ -64,6 +65,13 @@ void AddUntilOption(CLI::App& app, client::ReadingOptions& reading) {
          "Exit after the records that arrived before this time, written as for "
          "--from, or with `end` after those that the stream has now")
       ->type_name("TIME");
+}
+
+int ExitCodeOfRead(Session& session, const client::ReadingOptions& reading) {
+  const bool has_end =
+      reading.until_end || reading.until != absl::InfiniteFuture();
+  if (!has_end || !session.interrupt().cancelled()) return kExitOk;
+  return session.Fail(absl::CancelledError());
 }
 
 absl::Time TimeOfOption(const std::string& option, const std::string& text) {

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/time/time.h"
+#include "client/cli/session/session.h"
 #include "client/consumer.h"
 
 namespace trireme::cli {
@@ -14,6 +15,9 @@ namespace trireme::cli {
 void AddFilterOptions(CLI::App& app, client::RecordFilter& filter);
 // Adds --until, which takes a time or `end`.
 void AddUntilOption(CLI::App& app, client::ReadingOptions& reading);
+// For a reader that has ended without an error. A signal is a normal end,
+// unless the reader was to reach an end of its own.
+int ExitCodeOfRead(Session& session, const client::ReadingOptions& reading);
 // Throws a CLI::ValidationError for the option if the text is not a time.
 absl::Time TimeOfOption(const std::string& option, const std::string& text);
 

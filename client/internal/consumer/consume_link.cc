@@ -30,10 +30,12 @@ ConsumeLink::ConsumeLink(Client& client, v1::ConsumeOpen open, Hooks hooks)
     : client_(client),
       hooks_(std::move(hooks)),
       has_group_(!open.group_name().empty()),
+      has_manual_checkpoints_(open.manual_checkpoints()),
       open_(std::move(open)),
       positions_(open_.positions().begin(), open_.positions().end()) {
   signals_.report_soon = [this] {
-    if (!is_report_due_.exchange(true)) calls_.Wake();
+    is_report_due_ = true;
+    calls_.Wake();
   };
 }
 
@@ -49,6 +51,14 @@ void ConsumeLink::Enter(ShardMode mode) {
   mode_ = std::max(mode_, mode);
   for (const auto& [id, shard] : shards_) shard->Enter(mode);
   is_report_due_ = true;
+}
+
+// The node's `end` was true only of the shards that the worker held then. A new
+// call waits for the end again.
+void ConsumeLink::ResumeReading() {
+  if (mode_ != ShardMode::kAtReadEnd) return;
+  mode_ = ShardMode::kRunning;
+  call_.is_outdated = true;
 }
 
 bool ConsumeLink::HaveAllEnded() const {
@@ -79,7 +89,12 @@ absl::Status ConsumeLink::AwaitCaughtUp(absl::Duration timeout) {
 std::map<std::string, std::string> ConsumeLink::positions() const {
   const absl::MutexLock lock(&mu_);
   std::map<std::string, std::string> positions = positions_;
-  for (const auto& [id, shard] : shards_) positions[id] = shard->position();
+  for (const auto& [id, shard] : shards_) {
+    positions[id] =
+        has_manual_checkpoints_
+            ? std::max(shard->assigned().position(), shard->checkpoint())
+            : shard->position();
+  }
   return positions;
 }
 
@@ -102,11 +117,12 @@ absl::Status ConsumeLink::RunCalls() {
     const Endpoint& endpoint = endpoints.current();
     const absl::Status status = RunCall(endpoint);
     calls_.Abandon();
+    if (call_.is_outdated) continue;
     if (const auto result = ResultAfter(status)) return *result;
     // A call that opens but fails at once must not be repeated without a pause.
     if (call_.is_open && LeaseNow() - call_.opened_at > absl::Seconds(1))
       backoff.Reset();
-    if (Reason(status) != kCorruptBlock) endpoints.Leave(endpoint);
+    endpoints.Leave(endpoint);
     const absl::Duration until =
         LeaseNow() +
         backoff.Next(RetryDelay(status).value_or(absl::ZeroDuration()));
@@ -124,10 +140,8 @@ absl::Status ConsumeLink::RunCall(const Endpoint& endpoint) {
   const absl::Duration start = call_.heard_at = LeaseNow();
   while (!calls_.ending().has_value()) {
     if (MayEndEarly()) return absl::OkStatus();
-    if (signals_.has_corrupt_block) {
-      return ConsumeError(absl::StatusCode::kUnavailable, kCorruptBlock,
-                          "asking the node to decode the records");
-    }
+    call_.is_outdated |= signals_.has_corrupt_block;
+    if (call_.is_outdated) return absl::OkStatus();
     const absl::Duration lease =
         absl::Milliseconds(open_.settings().lease_duration_ms());
     absl::Duration next =
@@ -254,7 +268,11 @@ void ConsumeLink::SendProgress() {
   const absl::MutexLock lock(&mu_);
   // This comes first, so that the reports have all that the shards have done.
   bool leaves = HaveAllEnded();
-  for (const auto& [id, shard] : shards_) {
+  // It begins with a shard whose outputs did not fit into the last message.
+  auto entry = shards_.lower_bound(next_reported_);
+  for (size_t i = 0; i < shards_.size(); ++i, ++entry) {
+    if (entry == shards_.end()) entry = shards_.begin();
+    const auto& [id, shard] = *entry;
     const std::optional<int64_t> bytes = shard->Report(
         is_regular,
         next.output_bytes == 0 ? INT64_MAX
@@ -262,8 +280,10 @@ void ConsumeLink::SendProgress() {
         &progress);
     next.output_bytes += bytes.value_or(0);
     if (bytes.has_value()) continue;
+    next_reported_ = id;
     is_report_due_ = true;
     leaves = false;
+    break;
   }
   std::erase_if(lost_, std::mem_fn(&HeldShard::has_ended));
   for (const ShardPtr& shard : lost_) shard->Report(is_regular, 0, &progress);
@@ -343,6 +363,7 @@ void ConsumeLink::OnOpened(const v1::ConsumeOpened& opened) {
 void ConsumeLink::OnAssigned(v1::ShardAssigned assigned) {
   const std::string id = assigned.shard_id();
   absl::ReleasableMutexLock lock(&mu_);
+  ResumeReading();
   ShardPtr earlier;
   for (const ShardPtr& lost : lost_) {
     if (lost->assigned().shard_id() == id) earlier = lost;
@@ -369,6 +390,7 @@ void ConsumeLink::OnLost(const v1::ShardLost& lost) {
     lost_.push_back(shard);
     if (!has_group_ && shard->position().starts_with("end"))
       positions_[lost.shard_id()] = shard->position();
+    if (!lost.reason().empty()) ResumeReading();
     if (mode_ != ShardMode::kRunning) is_report_due_ = true;
   }
   if (lost.reason().empty() || !shard->was_taken()) return;

@@ -58,6 +58,7 @@ class ConsumeLink {
   struct CallState {
     bool is_open = false;
     bool has_asked_to_leave = false;
+    bool is_outdated = false;  // A new call is to replace it immediately.
     uint64_t received = 0;
     size_t sent = 0;  // Of uncommitted_.
     uint64_t probe = 0;
@@ -83,12 +84,14 @@ class ConsumeLink {
   void OnConfirmed(const v1::ConsumeConfirmed& confirmed);
   ShardPtr Find(const std::string& shard_id) const;
   void Enter(HeldShard::Mode mode) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void ResumeReading() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool HaveAllEnded() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   // Set at construction.
   Client& client_;
   const Hooks hooks_;
   const bool has_group_;
+  const bool has_manual_checkpoints_;
 
   // Owned by the thread of Run.
   v1::ConsumeOpen open_;
@@ -97,6 +100,7 @@ class ConsumeLink {
   size_t failures_ = 0;   // Of calls that did not open, in a row.
   size_t old_nodes_ = 0;  // Those of them that lack the call, in a row.
   uint64_t number_ = 0;
+  std::string next_reported_;
   std::deque<Uncommitted> uncommitted_;
   absl::Duration valid_until_;
   absl::Duration progress_interval_ = absl::Seconds(1);

@@ -314,10 +314,10 @@ absl::Status HeldShard::Commit(absl::string_view position,
         std::min({valid_until_, deadline_, give_up_at}) - LeaseNow());
   }
   if (stored_ >= position) return absl::OkStatus();
-  if (!Held()) return LeaseLost();
+  // A lease that has only lapsed may still be renewed.
+  if (mode_ == Mode::kLost || LeaseNow() >= deadline_) return LeaseLost();
   return MakeError(absl::StatusCode::kUnavailable, "", "Checkpoint",
-                   absl::StrCat("the cluster has not confirmed it within ",
-                                absl::FormatDuration(timeout)));
+                   "the cluster has not confirmed it in time");
 }
 
 absl::Status HeldShard::LeaseLost() const {

@@ -90,7 +90,7 @@ class HeldShard {
   void Complete(const RecordPosition& position, std::span<v1::Output> outputs,
                 int64_t bytes);
   void CheckpointLater(absl::string_view position);
-  // Errors: LeaseLostException, or Unavailable after the timeout.
+  // Errors: LeaseLostException, or Unavailable without a confirmation.
   absl::Status Commit(absl::string_view position, absl::Duration timeout);
   absl::Status LeaseLost() const;
   void End();

@@ -393,9 +393,9 @@ absl::Status ShardConsumer::CheckMayCheckpoint(
 void ShardConsumer::Mark(const RecordPosition& position) {
   {
     const absl::MutexLock lock(&mu_);
+    has_pending_ = false;
     if (position <= marked_) return;
     marked_ = position;
-    has_pending_ = false;
   }
   NoteProgress();
   FollowWithCheckpoint(shard_->position());
@@ -403,8 +403,16 @@ void ShardConsumer::Mark(const RecordPosition& position) {
 
 absl::Status ShardConsumer::Checkpoint(const RecordPosition& position) {
   CLIENT_RETURN_IF_ERROR(CheckMayCheckpoint(position));
-  CLIENT_RETURN_IF_ERROR(shard_->Commit(PositionText(opener_.Stored(position)),
-                                        context_.client.options().timeout));
+  const std::string text = PositionText(opener_.Stored(position));
+  absl::ReleasableMutexLock lock(&mu_);
+  // The node does not store a checkpoint again, which would remove the state.
+  const bool repeats =
+      has_pending_ &&
+      text <= std::max(shard_->checkpoint(), shard_->assigned().position());
+  lock.Release();
+  CLIENT_RETURN_IF_ERROR(
+      repeats ? Store(position, std::nullopt)
+              : shard_->Commit(text, context_.client.options().timeout));
   Mark(position);
   return absl::OkStatus();
 }
@@ -436,6 +444,11 @@ absl::Status ShardConsumer::Prepare(const RecordPosition& position,
     const absl::MutexLock lock(&mu_);
     has_pending_ = true;
   }
+  return Store(position, state);
+}
+
+absl::Status ShardConsumer::Store(const RecordPosition& position,
+                                  std::optional<absl::string_view> state) {
   // If the node stored it later, it would remove the state.
   const std::string current = shard_->checkpoint();
   CLIENT_RETURN_IF_ERROR(
@@ -447,8 +460,8 @@ absl::Status ShardConsumer::Prepare(const RecordPosition& position,
   v1::ShardCheckpoint& pending = *request.add_checkpoints();
   pending.set_shard_id(lease_.shard_id);
   pending.set_lease_counter(shard_->assigned().lease_counter());
-  pending.set_pending(true);
-  pending.set_pending_state(std::string(state));
+  pending.set_pending(state.has_value());
+  pending.set_pending_state(std::string(state.value_or("")));
   v1::ShardPosition& at = *pending.mutable_checkpoint();
   at.set_kind(v1::ShardPosition::SEQUENCE_NUMBER);
   at.set_sequence_number(stored.sequence_number);

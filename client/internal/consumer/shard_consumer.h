@@ -91,6 +91,9 @@ class ShardConsumer : private Checkpointer {
   absl::Status CheckMayCheckpoint(const RecordPosition& position) const;
   // Lets the checkpoint follow `position` if no record before it is unfinished.
   void FollowWithCheckpoint(absl::string_view position);
+  // With the call Checkpoint. A state makes it a pending checkpoint.
+  absl::Status Store(const RecordPosition& position,
+                     std::optional<absl::string_view> state);
   void Mark(const RecordPosition& position);
 
   // The functions that return bool return false when processing is to end.

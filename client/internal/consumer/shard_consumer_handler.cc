@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "client/error.h"
 #include "client/internal/consumer/shard_consumer.h"
+#include "client/internal/format/aggregation.h"
 #include "proto/common/text/utf8.h"
 
 namespace trireme::client {
@@ -22,7 +23,8 @@ v1::Output OutputOf(const UserRecord& input, ProducerRecord record) {
   v1::Output output;
   output.set_sequence_number(input.position.sequence_number);
   output.set_sub_sequence_number(input.position.sub_sequence_number);
-  if (record.partition_key.empty()) record.partition_key = input.partition_key;
+  if (record.partition_key.empty())
+    record.partition_key = ToUtf8(input.partition_key);
   output.set_partition_key(std::move(record.partition_key));
   output.set_data(std::move(record.data));
   output.set_explicit_hash_key(std::move(record.explicit_hash_key));
@@ -60,6 +62,11 @@ bool ShardConsumer::HandleEach(const RecordBatch& batch) {
   for (const UserRecord& record : batch.records) {
     outputs.clear();
     if (!Handle(record, context, &outputs)) return false;
+    // The checkpoint may be inside of it.
+    if (!options_.reading.unpack && opener_.MayBePacked(record)) {
+      for (v1::Output& output : outputs)
+        output.set_sub_sequence_number(kWholeRecord);
+    }
     int64_t bytes = 0;
     for (const v1::Output& output : outputs)
       bytes +=

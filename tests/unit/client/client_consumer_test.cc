@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -365,6 +366,51 @@ TEST_F(ConsumerTest, TheEndOfAReadWaitsForBatchesThatFail) {
   EXPECT_TRUE(Consumer(*client_, options, factory.value()).Wait().ok());
   EXPECT_THAT(journal_.lines(), ElementsAre("a", "c", "c", "c"));
   EXPECT_EQ(Stored(), fake_.records("s").back().sequence_number());
+}
+
+TEST_F(ConsumerTest, AReadThatLosesAShardAtItsEndReadsItAgain) {
+  class FailsOnce : public Notes {
+   public:
+    FailsOnce(Journal& journal, const ShardLease& lease,
+              std::function<void()> take)
+        : Notes(journal, lease), take_(std::move(take)) {}
+    bool checkpoints_itself() const override { return true; }
+    absl::Status OnReadEnd(Checkpointer& checkpointer) override {
+      if (!take_) return checkpointer.Checkpoint();
+      if (!std::exchange(has_taken_, true)) take_();
+      return absl::UnavailableError("unfinished");
+    }
+
+   private:
+    const std::function<void()> take_;
+    bool has_taken_ = false;
+  };
+  Put("a");
+  ConsumerOptions options = Options();
+  options.reading.until_end = true;
+  std::function<void()> take = [this] { fake_.TakeShard(kFirstShard); };
+  Consumer consumer(*client_, options, [&](const ShardLease& lease) {
+    return std::make_unique<FailsOnce>(journal_, lease,
+                                       std::exchange(take, nullptr));
+  });
+  EXPECT_TRUE(consumer.Wait().ok());
+  EXPECT_THAT(journal_.lines(),
+              ElementsAre("0 a", "0 lost", "0 a", "0 hand-off"));
+  EXPECT_EQ(Stored(), fake_.records("s").back().sequence_number());
+}
+
+TEST_F(ConsumerTest, PositionsWithoutAGroupStayBeforeUnfinishedRecords) {
+  for (const char* data : {"a", "b", "c", "d"}) Put(data);
+  const auto factory =
+      MakeBatchProcessorFactory({.batch_size = 2}, [this](const ShardLease&) {
+        return std::make_unique<FailsAtC>(journal_);
+      });
+  Consumer consumer(*client_, {.stream_name = "s", .without_group = true},
+                    factory.value());
+  ASSERT_TRUE(journal_.AwaitLines(3));
+  consumer.Stop();
+  EXPECT_THAT(consumer.positions()[kFirstShard],
+              ::testing::StartsWith(fake_.records("s")[1].sequence_number()));
 }
 
 TEST_F(ConsumerTest, ABatchThatFailsIsNotCheckpointed) {

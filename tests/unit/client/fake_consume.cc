@@ -144,7 +144,8 @@ class FakeTrireme::ConsumeCall {
         CheckpointOf(id) = at;
       fake_.outputs_.insert(fake_.outputs_.end(), report.outputs().begin(),
                             report.outputs().end());
-      if (report.release() || HasEnded(id)) Lose(id, "");
+      if ((report.release() && group() != nullptr) || HasEnded(id))
+        Lose(id, "");
     }
     if (progress.check_caught_up()) probe_ = progress.number();
     v1::ConsumeConfirmed& confirmed = *Tell().mutable_confirmed();
