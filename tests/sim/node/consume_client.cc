@@ -402,7 +402,7 @@ void ConsumeClient::OnBatch(ConsumeLink::Message message) {
 
 void ConsumeClient::OnLost(const v1::ShardLost& lost) {
   const ShardIndex shard = ShardNamed(lost.shard_id());
-  ledger_.CheckLoss(actor_.name, shard, lost.reason());
+  if (!reuses_id_) ledger_.CheckLoss(actor_.name, shard, lost.reason());
   const v1::ShardProgress& progress = held_.at(shard).progress;
   if (lost.reason().empty())
     ledger_.NoteStored(shard, progress.lease_counter(), progress.position());
