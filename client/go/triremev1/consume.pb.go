@@ -404,7 +404,7 @@ func (x *ConsumeOpen) GetPollIntervalMs() int64 {
 // What a call needs to continue an earlier one. Pass it on unchanged.
 type ConsumeState struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The worker, which is also valid for the calls of [ConsumerGroups].
+	// The worker, which is also valid for calls such as [Checkpoint].
 	Worker *WorkerHandle `protobuf:"bytes,1,opt,name=worker,proto3" json:"worker,omitempty"`
 	// The time that `until_end` stands for.
 	Until         *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=until,proto3" json:"until,omitempty"`

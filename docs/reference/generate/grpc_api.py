@@ -39,6 +39,7 @@ SECTIONS = {
     "records": "Records service",
     "streams": "Streams service",
     "settings": "Stream and account settings",
+    "consume": "Consumers service",
     "consumer_groups": "ConsumerGroups service",
     "queues": "Queues service",
     "channels": "Channels service",
@@ -51,11 +52,13 @@ SECTIONS = {
 # As OperationOf in server/grpc/calls/call_access.cc. Other services have "trireme".
 ACTION_PREFIXES = {
     **dict.fromkeys(("Records", "Streams", "Queues", "Channels"), "kinesis"),
+    "Consumers": "kinesis",
     "Schemas": "glue",
 }
 SAME_ACTION = {
     "PutRecordsStream": "PutRecords",
     "ReleaseProducer": "PutRecords",
+    "Consume": "SubscribeToShard",
     "CreateEncryptedStream": "CreateStream",
 }
 # The values of ActsOn in server/access/api_operations.h.
@@ -202,6 +205,8 @@ def permission(service: str, rpc: str) -> str:
         text += f", and {names} on the stream"
     if rpc in ("CreateChannel", "RedeliverChannel"):
         text += ". It also needs the channel's [destinations](policies.md#destinations)"
+    if rpc == "Consume":
+        text += ". Groups and outputs need [further actions](policies.md)"
     if ".delivers_records = true" in rest:
         text += ". A Deny of `kinesis:GetRecords` on the stream also denies it"
     return text + "."
