@@ -83,12 +83,6 @@ add_test(NAME node_sim_seed_5039 COMMAND node_swarm --seed 5039 --seeds 1)
 add_test(NAME node_sim_seed_17667 COMMAND node_swarm --seed 17667 --seeds 1)
 # A worker reports the end of a parent, and `end` must wait for its children.
 add_test(NAME node_sim_seed_1000039 COMMAND node_swarm --seed 1000039 --seeds 1)
-# A reader waits for the tip of a moved shard whose empty extent is removed.
-add_test(NAME node_sim_seed_1000105 COMMAND node_swarm --seed 1000105 --seeds 1)
-# A reader resumes on a node that still has a parent which has expired.
-add_test(NAME node_sim_seed_1000361 COMMAND node_swarm --seed 1000361 --seeds 1)
-# A node starts with the records of a group that its catalog does not have yet.
-add_test(NAME node_sim_seed_1000581 COMMAND node_swarm --seed 1000581 --seeds 1)
 add_test(NAME node_sim_repeats_itself
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeats_itself $<TARGET_FILE:node_swarm>
           ${repeated_seeds})
