@@ -265,6 +265,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Consumer group {{ $labels.group }} of stream {{ $labels.stream }} lags by {{ $value | humanizeDuration }}; check its workers'
+      - alert: TriremeWorkerStalled
+        expr: max(trireme_problems{kind="worker_stalled"})
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A worker of a consumer group makes no progress; `trireme cluster status` names it'
       - alert: TriremeKclApplicationBehind
         expr: quantile by (stream, name) (0.5, trireme_lag_seconds{kind="kcl_application"}) > 600
         for: 10m

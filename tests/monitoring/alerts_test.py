@@ -114,6 +114,7 @@ CASES = [
     limit(
         "GroupBehind", "consumer_group_behind_seconds", 601, 600, problem("no_workers")
     ),
+    lasting("WorkerStalled", problem("worker_stalled")),
     Case(
         "KclApplicationBehind",
         seen(KCL, 601) | problem("reader_behind"),
