@@ -199,6 +199,8 @@ class UpgradeTest(ProductionTest):
             node.start()
             self.cluster.wait_until_healthy()
             self.use_every_feature(node.number, node)
+            if node is self.cluster.nodes[0]:
+                self.assert_old_and_new_workers_share_a_group(node)
             if node is not self.cluster.nodes[-1]:
                 self.assert_access_suits_both_releases(node)
                 self.assert_only_the_released_level_is_enabled(node)
@@ -221,6 +223,38 @@ class UpgradeTest(ProductionTest):
         self.assert_a_size_limit_drops_only_the_oldest_records()
         if similar:
             self.assert_the_dictionary_goes_with_its_records(similar)
+
+    def assert_old_and_new_workers_share_a_group(self, upgraded):
+        """The new worker has to find the only node that has the Consume call."""
+        stream = self.new_stream("shared-by-releases")
+        user = self.user(roles=[f"consume:{stream}"])
+        old_nodes = [node for node in self.cluster.nodes if node is not upgraded]
+        old, new = user.through(upgraded), user.through(*old_nodes, upgraded)
+        old.program = RELEASED_BIN / "trireme"
+        words = "consume", stream, "--group", "g", "--ack", "read", "--", "cat"
+
+        def owners():
+            leases = self.leases(stream, "g")
+            return {one["WorkerId"] for one in leases if one["State"] == "OWNED"}
+
+        lines = self.put(stream, events(200))
+        with old.background(*words) as first:
+            printed = [first.stdout.readline() for _ in lines]
+            with new.background(*words) as second:
+                wait_for("both workers to own shards", lambda: len(owners()) == 2)
+                lines += self.put(stream, events(100, first=200))
+                wait_for(
+                    "the checkpoints",
+                    lambda: all(
+                        one["MillisBehind"] == 0 for one in self.leases(stream, "g")
+                    ),
+                )
+                for worker in first, second:
+                    worker.terminate()
+                    own = worker.stdout.readlines()
+                    self.assertEqual((worker.wait(), bool(own)), (0, True))
+                    printed += own
+        self.assertCountEqual(self.data_of(printed), lines)
 
     def logged(self, text):
         logs = (node.log.read_bytes() for node in self.cluster.nodes)
