@@ -130,13 +130,16 @@ class Tail {
         failing_since_ == now;
     if (!is_new || std::exchange(is_interrupted_, true)) return;
     session_.console().err << "trireme: subscription lost, retrying: "
-                           << last_problem_ << std::endl;
+                           << last_problem_ << "\n"
+                           << std::flush;
   }
 
   void OnConnect() {
     const absl::MutexLock lock(&mu_);
     if (std::exchange(is_interrupted_, false))
-      session_.console().err << "trireme: subscription restored" << std::endl;
+      session_.console().err << "trireme: subscription restored"
+                             << "\n"
+                             << std::flush;
   }
 
   // Errors that are further apart belong to different outages.

@@ -43,7 +43,7 @@ class LeaseOutputs {
   }
   // Up to where all outputs are written, if `processed` is the client's
   // position.
-  const LeasePosition& Written(const LeasePosition& processed) const {
+  LeasePosition Written(const LeasePosition& processed) const {
     return queue_.empty() ? processed : queue_.front().after;
   }
 

@@ -150,8 +150,8 @@ class Relay : public std::enable_shared_from_this<Relay> {
   // The indexes of an input's outputs, of which there are up to four.
   static std::vector<int> OutputsOf(absl::string_view data) {
     const uint64_t hash = absl::Uint128Low64(HashPartitionKey(data));
-    std::vector<int> indexes;
-    for (int i = 0; i < static_cast<int>(hash % 4); ++i) indexes.push_back(i);
+    std::vector<int> indexes = {0, 1, 2};
+    indexes.resize(hash % 4);
     if (hash % 7 == 0) indexes.push_back(kDeadLetter);
     return indexes;
   }
