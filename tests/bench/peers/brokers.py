@@ -226,6 +226,10 @@ class Trireme(Cluster):
         form = "json" if as_json else "raw"
         return self.cli("get", job.stream, "--limit", str(count), "--format", form)
 
+    def consume(self, job: Job) -> Command:
+        options = "--ack", "read", "--format", "raw", "--until", "end"
+        return self.cli("consume", job.stream, "--group", "g", *options, "--", "cat")
+
 
 class Kafka(Cluster):
     """Each process is a broker and a controller."""
@@ -270,6 +274,9 @@ class Kafka(Cluster):
             "controller.quorum.voters": ",".join(voters),
             "log.dirs": f"{self.directory}/data-{node}",
             "min.insync.replicas": 2,
+            "group.initial.rebalance.delay.ms": 0,
+            "offsets.topic.num.partitions": 1,
+            "transaction.state.log.num.partitions": 1,
             "log.segment.delete.delay.ms": 0,
             "broker.session.timeout.ms": PAUSE_MS_MAX,
             "controller.quorum.fetch.timeout.ms": PAUSE_MS_MAX,
@@ -342,6 +349,11 @@ class Kafka(Cluster):
     def get(self, job: Job, count: int, *, as_json: bool = False) -> Command:
         options = "-C", "-o", "0", "-c", str(count), *(["-J"] if as_json else [])
         return self._kcat(job, librdkafka_consumer(), *options)
+
+    def consume(self, job: Job) -> Command:
+        settings = librdkafka_consumer() | {"auto.offset.reset": "earliest"}
+        options = "-c", str(job.count), "-G", job.stream, job.stream
+        return self._kcat(job, settings, *options)
 
 
 class JetStream(Cluster):

@@ -17,7 +17,7 @@ import dataclasses
 class Job:
     stream: str
     shards: int
-    verb: str = ""  # create, delete, put, read or tail
+    verb: str = ""  # create, delete, put, read, group, relay or tail
     file: str = ""
     size: int = 0  # Of a record's data.
     keys: int = 0
@@ -28,6 +28,8 @@ class Job:
     readers: int = 0
     rate: int = 0
     burst: int = 1
+    # `group` reads as a new consumer group, and `relay` copies to this stream.
+    target: str = ""
 
 
 # The settings of librdkafka, for kcat and confluent-kafka.

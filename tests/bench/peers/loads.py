@@ -116,6 +116,28 @@ class Bulk(Load):
 
 
 @dataclass(frozen=True)
+class Workers(Load):
+    """One worker of a new group reads a stream, and one copies it exactly once."""
+
+    language: str
+    size: int
+    count: int
+
+    def measure(self, on: Run) -> Results:
+        client = on.cluster.clients[self.language]
+        job = on.job(self.size, self.count)
+        for codec in on.cluster.codecs:
+            job, name = replace(job, codec=codec), label(client, codec)
+            with on.stream(job) as source, on.stream(job) as target:
+                on.put(client, source)
+                on.prepare_page_cache()
+                for verb in ("group", "relay"):
+                    work = replace(source, verb=verb, target=target.stream)
+                    yield verb, name, on.drive(client, work, job.count)
+                on.drive(client, replace(target, verb="read"), job.count)
+
+
+@dataclass(frozen=True)
 class ManyShards(Load):
     """Kafka is much slower on a new topic, so all runs share one stream."""
 
@@ -181,11 +203,17 @@ class Lines(Load):
                 put = cluster.put_lines(job, lines)
                 yield "put", client, on.command(put, job.count)
                 on.prepare_page_cache()
-                for row, as_json in (("first read", False), ("second, as JSON", True)):
-                    get = cluster.get(job, job.count, as_json=as_json)
+                reads = {
+                    "first read": cluster.get(job, job.count),
+                    "second, as JSON": cluster.get(job, job.count, as_json=True),
+                    "group": cluster.consume(job),
+                }
+                for row, command in reads.items():
                     with output.open("wb") as file:
-                        figures = on.command(get, job.count, stdout=file)
-                    (self.check_json if as_json else self.check_raw)(output, lines)
+                        figures = on.command(command, job.count, stdout=file)
+                    (self.check_json if "JSON" in row else self.check_raw)(
+                        output, lines
+                    )
                     output.unlink()
                     yield row, client, figures
 
@@ -310,6 +338,10 @@ LOADS: dict[str, Load] = {
     "go-1k": Bulk("go", KIB, 300_000, is_default=False),
     "python-100": Bulk("python", 100, 800_000),
     "python-1k": Bulk("python", KIB, 200_000, is_default=False),
+    "go-workers-100": Workers("go", 100, 2_000_000, is_default=False),
+    "go-workers-1k": Workers("go", KIB, 300_000, is_default=False),
+    "python-workers-100": Workers("python", 100, 800_000, is_default=False),
+    "python-workers-1k": Workers("python", KIB, 200_000, is_default=False),
     "cli-100": Lines(100, 1_500_000),
     "cli-1k": Lines(KIB, 250_000),
     "command": SmallCommands(),

@@ -8,12 +8,12 @@ import itertools
 import json
 import pathlib
 import sys
-import uuid
-from collections.abc import Iterable, Iterator
+import time
+from collections.abc import Callable, Iterable, Iterator
 
 import confluent_kafka
 import trireme
-from jobs import Job, librdkafka_consumer, librdkafka_producer, librdkafka_tls
+from jobs import Job, Settings, librdkafka_consumer, librdkafka_producer, librdkafka_tls
 
 READ_BATCH_RECORDS = 10_000
 POLL_SECONDS = 0.005
@@ -80,58 +80,123 @@ class Trireme:
                 producer.flush()
 
     def read(self, job: Job) -> None:
+        self._read(job, lambda: self._client.subscriber(job.stream))
+
+    def group(self, job: Job) -> None:
+        self._read(job, lambda: self._client.consumer(job.stream, "group"))
+
+    @staticmethod
+    def _read(
+        job: Job, start: Callable[[], trireme.Subscriber | trireme.Consumer]
+    ) -> None:
         checker = Checker(job, keys_of(job))
         await_start()
-        with self._client.consumer(job.stream, uuid.uuid4().hex) as consumer:
-            for batch in consumer.batches(READ_BATCH_RECORDS):
+        with start() as reader:
+            for batch in reader.batches(READ_BATCH_RECORDS):
                 checker.check([(record.key, record.data) for record in batch])
                 if checker.left <= 0:
                     break
             finish()
+
+    def relay(self, job: Job) -> None:
+        await_start()
+        with self._client.relay(
+            job.stream, "relay", job.target, until_end=True
+        ) as relay:
+            relay.run(lambda record: record.data)
+        finish()
 
 
 class Kafka:
     def __init__(self, addresses: str, authority: str | None = None) -> None:
         self._connection = {"bootstrap.servers": addresses} | librdkafka_tls(authority)
 
-    def put(self, job: Job) -> None:
-        producer = confluent_kafka.Producer(
+    def _producer(self, job: Job, settings: Settings) -> confluent_kafka.Producer:
+        return confluent_kafka.Producer(
             self._connection
             | librdkafka_producer(job)
+            | settings
             | {
                 "delivery.report.only.error": True,
                 "on_delivery": lambda error, _: sys.exit(str(error)),
             }
         )
-        topic = job.stream
-        for records in phases(job):
-            for data, key in records:
-                while True:
-                    try:
-                        producer.produce(topic, data, key)
-                        break
-                    except BufferError:
-                        producer.poll(POLL_SECONDS)
-            producer.flush()
 
-    def read(self, job: Job) -> None:
-        checker = Checker(job, map(str.encode, keys_of(job)))
+    def _consumer(
+        self, job: Job, group: str, *, commits: bool = False
+    ) -> confluent_kafka.Consumer:
         consumer = confluent_kafka.Consumer(
             self._connection
             | librdkafka_consumer()
             | {
-                "group.id": "unused",
-                "enable.auto.commit": False,
-                "enable.auto.offset.store": False,
+                "group.id": group,
+                "auto.offset.reset": "earliest",
+                "enable.auto.commit": commits,
+                "enable.auto.offset.store": commits,
             }
         )
         consumer.list_topics(job.stream)
+        return consumer
+
+    @staticmethod
+    def _produce(
+        producer: confluent_kafka.Producer,
+        topic: str,
+        records: Iterable[tuple[bytes, str]],
+    ) -> None:
+        for data, key in records:
+            while True:
+                try:
+                    producer.produce(topic, data, key)
+                    break
+                except BufferError:
+                    producer.poll(POLL_SECONDS)
+
+    def put(self, job: Job) -> None:
+        producer = self._producer(job, {})
+        for records in phases(job):
+            self._produce(producer, job.stream, records)
+            producer.flush()
+
+    def read(self, job: Job, *, in_group: bool = False) -> None:
+        checker = Checker(job, map(str.encode, keys_of(job)))
+        consumer = self._consumer(job, job.stream, commits=in_group)
         await_start()
         partition = confluent_kafka.TopicPartition
-        consumer.assign([partition(job.stream, i, 0) for i in range(job.shards)])
+        if in_group:
+            consumer.subscribe([job.stream])
+        else:
+            consumer.assign([partition(job.stream, i, 0) for i in range(job.shards)])
         while checker.left > 0:
             batch = consumer.consume(min(checker.left, READ_BATCH_RECORDS))
             checker.check([(message.key(), message.value()) for message in batch])
+        finish()
+        consumer.close()
+
+    def group(self, job: Job) -> None:
+        self.read(job, in_group=True)
+
+    def relay(self, job: Job) -> None:
+        """A transaction lasts a second, because each commit empties the pipeline."""
+        consumer = self._consumer(job, job.target)
+        producer = self._producer(job, {"transactional.id": job.target})
+        producer.init_transactions()
+        await_start()
+        consumer.subscribe([job.stream])
+        left = job.count
+        while left > 0:
+            producer.begin_transaction()
+            end = time.monotonic() + 1
+            while left > 0 and time.monotonic() < end:
+                batch = consumer.consume(min(left, READ_BATCH_RECORDS))
+                left -= len(batch)
+                records = [(message.value(), message.key()) for message in batch]
+                self._produce(producer, job.target, records)
+            producer.send_offsets_to_transaction(
+                consumer.position(consumer.assignment()),
+                consumer.consumer_group_metadata(),
+            )
+            producer.commit_transaction()
         finish()
         consumer.close()
 

@@ -59,6 +59,17 @@ GOALS = (
     Goal("cli-100 first read", "kafka", 1.25),
     Goal("cli-1k second, as JSON", "kafka", None),
     Goal("cli-100 second, as JSON", "kafka", None),
+    *(
+        Goal(row.format(size), "kafka", limit)
+        for row, limit in (
+            ("go-workers-{} group", 1.25),
+            ("python-workers-{} group", 1),
+            ("cli-{} group", 1),
+            ("go-workers-{} relay", 2),
+            ("python-workers-{} relay", 2),
+        )
+        for size in ("1k", "100")
+    ),
     Goal("fanout", "kafka", 0.25, "brokers_us"),
     Goal("fanout-bursts", "kafka", None, "brokers_us"),
     Goal("aws-100-1000 put", "aws-100-64 put", 1.5, "brokers_us"),

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"log"
 	"os"
 	"time"
 
@@ -16,13 +17,17 @@ type kafkaBroker struct {
 }
 
 func (b kafkaBroker) connect(options ...kgo.Opt) *kgo.Client {
+	return must(kgo.NewClient(b.with(options)...))
+}
+
+func (b kafkaBroker) with(options []kgo.Opt) []kgo.Opt {
 	options = append(options, kgo.SeedBrokers(b.addresses...))
 	if b.authority != "" {
 		roots := x509.NewCertPool()
 		roots.AppendCertsFromPEM(must(os.ReadFile(b.authority)))
 		options = append(options, kgo.DialTLSConfig(&tls.Config{RootCAs: roots}))
 	}
-	return must(kgo.NewClient(options...))
+	return options
 }
 
 var codecs = map[string]kgo.CompressionCodec{
@@ -37,9 +42,9 @@ type kafkaProducer struct {
 }
 
 // Idempotence is on by default.
-func (b kafkaBroker) producer(j *job, keys []string) producer {
+func producerOptions(j *job, topic string) []kgo.Opt {
 	options := []kgo.Opt{
-		kgo.DefaultProduceTopic(j.Stream),
+		kgo.DefaultProduceTopic(topic),
 		kgo.RequiredAcks(kgo.AllISRAcks()),
 		kgo.ProducerBatchCompression(codecs[j.Codec]),
 		kgo.ProducerBatchMaxBytes(512 << 10),
@@ -52,7 +57,11 @@ func (b kafkaBroker) producer(j *job, keys []string) producer {
 	} else if j.InFlight > 0 {
 		options = append(options, kgo.MaxBufferedRecords(j.InFlight))
 	}
-	p := &kafkaProducer{client: b.connect(options...)}
+	return options
+}
+
+func (b kafkaBroker) producer(j *job, keys []string) producer {
+	p := &kafkaProducer{client: b.connect(producerOptions(j, j.Stream)...)}
 	for _, key := range keys {
 		p.keys = append(p.keys, []byte(key))
 	}
@@ -70,12 +79,47 @@ func (p *kafkaProducer) close() { p.client.Close() }
 
 type kafkaReader struct{ client *kgo.Client }
 
-func (b kafkaBroker) reader(j *job) reader {
-	return kafkaReader{b.connect(
+func readerOptions(j *job, more ...kgo.Opt) []kgo.Opt {
+	return append(more,
 		kgo.ConsumeTopics(j.Stream),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
 		kgo.FetchMaxPartitionBytes(4<<20),
-	)}
+	)
+}
+
+func (b kafkaBroker) reader(j *job) reader { return kafkaReader{b.connect(readerOptions(j)...)} }
+
+func (b kafkaBroker) group(j *job) {
+	awaitStart()
+	r := kafkaReader{b.connect(readerOptions(j, kgo.ConsumerGroup(j.Stream))...)}
+	defer r.close()
+	r.readUntil(newChecker(j), j.Count)
+	finish(map[string]float64{})
+}
+
+// A transaction lasts a second, because each commit empties the pipeline.
+func (b kafkaBroker) relay(j *job) {
+	ctx := context.Background()
+	options := append(producerOptions(j, j.Target), readerOptions(j, kgo.ConsumerGroup(j.Target),
+		kgo.TransactionalID(j.Target), kgo.FetchIsolationLevel(kgo.ReadCommitted()))...)
+	awaitStart()
+	session := must(kgo.NewGroupTransactSession(b.with(options)...))
+	defer session.Close()
+	for seen := 0; seen < j.Count; {
+		succeed(session.Begin())
+		for start := time.Now(); seen < j.Count && time.Since(start) < time.Second; {
+			fetches := session.PollFetches(ctx)
+			succeed(fetches.Err())
+			seen += fetches.NumRecords()
+			fetches.EachRecord(func(record *kgo.Record) {
+				session.Produce(ctx, &kgo.Record{Key: record.Key, Value: record.Value}, onProduced)
+			})
+		}
+		if !must(session.End(ctx, kgo.TryCommit)) {
+			log.Fatal("a transaction was aborted")
+		}
+	}
+	finish(map[string]float64{})
 }
 
 func (r kafkaReader) readUntil(c *checker, count int) {

@@ -19,10 +19,10 @@ import (
 )
 
 type job struct {
-	Verb, Stream, File, Codec string
-	Shards, Size, Keys, Count int
-	Readers, Rate, Burst      int
-	InFlight                  int `json:"in_flight"`
+	Verb, Stream, File, Codec, Target string
+	Shards, Size, Keys, Count         int
+	Readers, Rate, Burst              int
+	InFlight                          int `json:"in_flight"`
 
 	samples []byte
 }
@@ -48,6 +48,12 @@ type reader interface {
 type broker interface {
 	producer(j *job, keys []string) producer
 	reader(j *job) reader
+}
+
+// workers is a broker with consumer groups. Both calls wait for the start.
+type workers interface {
+	group(j *job)
+	relay(j *job)
 }
 
 // checker verifies each record's content, and the order of each key's records.
@@ -175,6 +181,10 @@ func main() {
 	case "jetstream":
 		b = jetStreamBroker{os.Args[2]}
 		verbs["create"], verbs["delete"] = createJetStreams, deleteJetStreams
+	}
+	if w, ok := b.(workers); ok {
+		verbs["group"] = func(_ broker, j *job) { w.group(j) }
+		verbs["relay"] = func(_ broker, j *job) { w.relay(j) }
 	}
 	for input.Scan() {
 		var j job

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"sync"
 
 	"trireme.dev/trireme"
 )
@@ -52,6 +53,40 @@ func (r triremeReader) readUntil(c *checker, count int) {
 		succeed(err)
 		check(c, record.Key, record.Data)
 	}
+}
+
+func (b triremeBroker) group(j *job) {
+	client, c := b.connect(), newChecker(j)
+	ctx, stop := context.WithCancel(context.Background())
+	defer stop()
+	var mu sync.Mutex
+	awaitStart()
+	succeed(client.ConsumeBatches(ctx, j.Stream, "group", func(_ context.Context, records []trireme.Record) error {
+		mu.Lock()
+		defer mu.Unlock()
+		for i := range records {
+			check(c, records[i].Key, records[i].Data)
+		}
+		if c.seen == j.Count {
+			finish(map[string]float64{})
+			stop()
+		}
+		return nil
+	}, nil))
+	succeed(client.Close())
+}
+
+func (b triremeBroker) relay(j *job) {
+	client := b.connect()
+	var options trireme.ConsumerOptions
+	options.UntilEnd = true
+	awaitStart()
+	succeed(client.Relay(context.Background(), j.Stream, "relay", j.Target,
+		func(_ context.Context, record trireme.Record) ([]trireme.Message, error) {
+			return []trireme.Message{{Data: record.Data}}, nil
+		}, &options))
+	finish(map[string]float64{})
+	succeed(client.Close())
 }
 
 func (r triremeReader) close() {

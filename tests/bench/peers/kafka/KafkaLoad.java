@@ -68,6 +68,7 @@ public final class KafkaLoad {
       int keys,
       int count,
       String codec,
+      String target,
       int inFlight,
       int readers,
       int rate,
